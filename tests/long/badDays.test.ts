@@ -2,7 +2,7 @@
  * Random sequences of ordinary changes and faults. After each step no volume has lost its data and no two servers have led at once, and
  * when the fault is gone, one `up` converges.
  *
- * `PULUMI_MESOS_SEEDS=4,5` and `PULUMI_MESOS_STEPS=10` choose other sequences. A step's name has all that it does.
+ * `PULUMI_MESOS_SEED` chooses another sequence, and `PULUMI_MESOS_RUNS` its length. A step's name has all that it does.
  */
 import fc from "fast-check";
 import { ChangingSite, CONFIRM } from "../e2e/support/changingSite";
@@ -12,9 +12,9 @@ import { parentOf, processesLike } from "../e2e/support/processes";
 import { failingUp, refusedPreview, startUp, up, upWith } from "../e2e/support/stack";
 import { pause } from "../e2e/support/steps";
 import { tryVerb } from "../e2e/support/verbs";
+import { countRuns } from "../support/searches";
 
-const SEEDS = (process.env["PULUMI_MESOS_SEEDS"] ?? "1,2,3").split(",").map(Number);
-const STEPS = Number(process.env["PULUMI_MESOS_STEPS"] ?? 20);
+const SEED = Number(process.env["PULUMI_MESOS_SEED"] ?? 1);
 
 const site = new ChangingSite();
 /** An agent whose disk can be filled. */
@@ -117,11 +117,23 @@ const faults: Record<string, (step: Step) => Promise<void>> = {
     },
 };
 
-const stepArbitrary = fc.record({
-    fault: fc.constantFrom(...Object.keys(faults)),
-    change: fc.constantFrom(...(Object.keys(changes) as Step["change"][])),
-    choice: fc.nat(83),
-});
+const FAULTS = Object.keys(faults);
+
+/** In rounds, each of which has every fault once. */
+function planSteps(count: number) {
+    const { length } = FAULTS;
+    const rounds = fc.sample(fc.shuffledSubarray(FAULTS, { minLength: length }), {
+        seed: SEED,
+        numRuns: Math.ceil(count / length),
+    });
+    const step = fc.record({
+        change: fc.constantFrom(...(Object.keys(changes) as Step["change"][])),
+        choice: fc.nat(83),
+    });
+    return fc
+        .sample(fc.noBias(step), { seed: SEED, numRuns: count })
+        .map((one, index) => ({ ...one, fault: rounds.flat()[index] ?? "" }));
+}
 
 beforeAll(async () => {
     smallHost = await site.addHost("--disk", "1800M");
@@ -130,14 +142,13 @@ beforeAll(async () => {
     await site.waitUntilWorking();
 });
 
-describe.each(SEEDS)("seed %d", (seed) => {
-    const steps = fc.sample(fc.noBias(stepArbitrary), { seed, numRuns: STEPS });
-
-    test.each(steps)("$#: $fault, with a change of $change (choice $choice)", async (step) => {
+test.each(planSteps(countRuns(FAULTS.length, 6 * FAULTS.length)))(
+    `step $# of seed ${SEED}: $fault, with a change of $change (choice $choice)`,
+    async (step) => {
         const twoLeaders = await site.findTwoLeaders(async () => {
             await faults[step.fault]?.(step);
             await site.expectConverged();
         });
         expect(twoLeaders).toEqual([]);
-    });
-});
+    },
+);

@@ -1,15 +1,36 @@
-/** Mesos as one package file and as a built tree, beside the repository that every other test installs it from. */
+/** Mesos changes its release on a running site, is removed and installed again, and then comes as one package file and as a built tree. */
 import { createHash } from "node:crypto";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { agents } from "../e2e/support/endpoints";
-import { on } from "../e2e/support/hosts";
+import { agentIds, agents, ask, leadingMaster } from "../e2e/support/endpoints";
+import { DIARY, diary, Framework, longestPause, tearDownFrameworks } from "../e2e/support/framework";
+import { History } from "../e2e/support/history";
+import { AGENTS, invocations, on, QUORUM } from "../e2e/support/hosts";
 import { LAB } from "../e2e/support/places";
 import { must } from "../e2e/support/processes";
+import { expectRolled } from "../e2e/support/rolled";
 import { healthy } from "../e2e/support/site";
-import { declare, destroy, preview, up } from "../e2e/support/stack";
+import { declare, destroy, failingUp, preview, type Site, up } from "../e2e/support/stack";
 import { resetLab } from "../e2e/support/startingPoints";
+
+afterEach(tearDownFrameworks);
+
+/** Longest time that a task may stand still: it has nothing to do with its agent's restart. */
+const STILL_MS = 3000;
+
+const pin = (version: string, change: (site: Site) => void = () => undefined): void =>
+    void declare((site) => {
+        Object.assign(site["distribution"] as object, { version: `${version}-1~lab1` });
+        change(site);
+    });
+
+/** What masters and agents say themselves. */
+async function versions(): Promise<string[]> {
+    const ports = [...QUORUM.map((host) => [host, 5050] as const), ...AGENTS.map((host) => [host, 5051] as const)];
+    const said = await Promise.all(ports.map(([host, port]) => ask(host, port, "/version")));
+    return [...new Set(said.map(({ body }) => (JSON.parse(body) as { version: string }).version))];
+}
 
 const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-distribution-"));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
@@ -56,6 +77,54 @@ async function smallSite(distribution: Record<string, unknown>): Promise<void> {
 
 const program = async (host: string, unit: string): Promise<string> =>
     (await on(host, `readlink /proc/$(systemctl show -P MainPID ${unit}.service)/exe`)).trim();
+
+test("Mesos 1.11.0 to 1.10.0 and back: masters followers first, agents keep ids and tasks, never with another configuration", async () => {
+    await healthy();
+    const ids = await agentIds();
+    const framework = await Framework.subscribe();
+    for (const host of AGENTS) await framework.launch(`lasting-${host}`, host, DIARY);
+    expect(await versions()).toEqual(["1.11.0"]);
+
+    // What runs is what is declared now: nothing restarts.
+    const lives = await invocations();
+    pin("1.11.0");
+    await up();
+    expect(await invocations()).toEqual(lives);
+
+    for (const version of ["1.10.0", "1.11.0"]) {
+        pin(version, (site) => (site.masters["maxCompletedFrameworks"] = 33));
+        const before = await invocations();
+        expect(await failingUp()).toMatch(/the version and the configuration change in the same run/);
+        expect(await invocations()).toEqual(before);
+
+        pin(version);
+        const leader = await leadingMaster();
+        expect(await preview()).toMatch(
+            new RegExp(`${leader ?? ""}: restarts mesos-master.service.*turn 3 of 3, the leader`),
+        );
+        const history = await History.during(() => up());
+        await expectRolled(history, "mesos-master");
+        await healthy();
+        expect(await versions()).toEqual([version]);
+        expect(await agentIds()).toEqual(ids);
+        for (const host of AGENTS) {
+            expect(framework.stateOf(`lasting-${host}`)).toBe("TASK_RUNNING");
+            expect((await diary(host, `lasting-${host}`, "starts")).trim().split("\n")).toHaveLength(1);
+            expect(await diary(host, `lasting-${host}`, "ended")).toBe("");
+            expect(longestPause(await diary(host, `lasting-${host}`, "beats"))).toBeLessThan(STILL_MS);
+            expect((await on(host, "dpkg-query -W -f '${Version}' mesos")).trim()).toBe(`${version}-1~lab1`);
+        }
+    }
+});
+
+test("after destroy, up brings the site back to health", async () => {
+    await destroy();
+    declare();
+    await up();
+    await healthy();
+    expect(Object.keys(await agentIds()).sort()).toEqual(["bm4", "bm5", "bm6"]);
+    await up("--refresh", "--expect-no-changes");
+});
 
 test("a package file from the administrator's machine", async () => {
     const source = packageFile();

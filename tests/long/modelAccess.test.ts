@@ -29,6 +29,7 @@ import { MODEL_HOSTS, PAGES_DOMAIN } from "../e2e/support/model/overlay";
 import { Person } from "../e2e/support/model/person";
 import { createKeys, onHost, read, scratch } from "../e2e/support/model/surroundings";
 import { must, run } from "../e2e/support/processes";
+import { NO_SITE, startFrom } from "../e2e/support/startingPoints";
 import { pause, tell } from "../e2e/support/steps";
 
 const MASTER = addressOf(MODEL_HOSTS.alimesos);
@@ -43,7 +44,7 @@ const readProblems = async (): Promise<readonly string[]> =>
     (JSON.parse((await tryMesos("status --json")).stdout) as SiteStatus).problems;
 let capture: Capture;
 
-jest.setTimeout(3_600_000);
+startFrom(NO_SITE);
 
 beforeAll(async () => {
     await model.declare();

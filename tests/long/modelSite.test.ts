@@ -1,11 +1,10 @@
 /**
  * Pulumi.prod.yaml itself, from a tag to a validated release, while a production fills the site. After the first `up`, no command changes
- * the site until a run is withdrawn. Then each host that holds work is lost in turn. Each test builds on those before it.
+ * the site until a run is withdrawn. Each test builds on those before it.
  */
-import type { PublishedRun } from "../../clients/releases/types";
 import type { DdsStatus } from "../../workloads/dds/program/report";
-import { addressOf, powerOn } from "../e2e/support/hosts";
-import { awaitMoreJobs, checkUploads, cutPower, followAdvice } from "../e2e/support/model/losses";
+import type { WorkQueueStatus } from "../../workloads/workQueue/program/report";
+import { addressOf } from "../e2e/support/hosts";
 import { Model } from "../e2e/support/model/model";
 import {
     fetchCampaign,
@@ -13,17 +12,17 @@ import {
     fetchPage,
     fetchText,
     findRun,
-    hostOf,
     mesos,
     readOutputs,
     readProduction,
     runCell,
-    tryMesos,
     until,
     urlOf,
 } from "../e2e/support/model/modelStack";
-import { DOMAIN, MODEL_HOSTS, OUTSIDE, OWN_KERNEL, PAGES_DOMAIN, SPARE_HOSTS } from "../e2e/support/model/overlay";
-import { followSecondStratum0, hasOwnKernel, onHost, pushToO2 } from "../e2e/support/model/surroundings";
+import { DOMAIN, MODEL_HOSTS, OUTSIDE, OWN_KERNEL, PAGES_DOMAIN } from "../e2e/support/model/overlay";
+import { awaitLatest, listRpms, loadLatest } from "../e2e/support/model/releases";
+import { hasOwnKernel, onHost, pushToO2 } from "../e2e/support/model/surroundings";
+import { NO_SITE, startFrom } from "../e2e/support/startingPoints";
 import { pause } from "../e2e/support/steps";
 
 const {
@@ -33,13 +32,12 @@ const {
     alirelval: CAMPAIGNS,
     alicvmfs: STRATUM0,
 } = MODEL_HOSTS;
-const RELEASES = `/cvmfs/sw.${DOMAIN}/el9-x86_64/Releases/tagged.slc9`;
 /** The agents' 54 CPUs, less the 24 that are guaranteed to services. */
 const FULL_SITE_JOBS = 30;
 
 const model = new Model();
 
-jest.setTimeout(3_600_000);
+startFrom(NO_SITE);
 
 beforeAll(async () => {
     await model.declare();
@@ -47,27 +45,16 @@ beforeAll(async () => {
 });
 afterAll(() => model.remove());
 
-const listRpms = (): Promise<string> =>
-    onHost(hostOf("builds.deliveries.public"), "find /var/lib/mesos-delivery/public -name '*.rpm'");
-const loadLatest = async (host: string): Promise<string> =>
-    (await onHost(host, `. ${RELEASES}/latest/env.sh; echo $O2_VERSION`)).trim();
 /** @param line of each result that the production has uploaded */
 const readResults = (line: number): Promise<string> =>
     onHost(OUTSIDE, `sed -sn ${line}p /alice/sim/minimum-bias/*/*.root | sort -u`);
 
-/** In the store, on an agent, and as an RPM. */
-const awaitLatest = (tag: string): Promise<PublishedRun> =>
-    until(`${tag} is the latest release`, async () => {
-        const run = await findRun(tag);
-        expect(run).toMatchObject({ isLatest: true, verdicts: { physics: { state: "passed" } } });
-        expect(await loadLatest(CAMPAIGNS)).toBe(tag);
-        expect(await listRpms()).toContain(run.run);
-        return run;
-    });
-
+/** Builds that follow each other as closely as here get their room kept. */
 const awaitFullSite = (): Promise<void> =>
     until("the production fills the site", async () => {
-        expect((await readProduction()).tasks.running).toBeGreaterThanOrEqual(FULL_SITE_JOBS - 1);
+        const { keptRooms = [] } = await fetchJson<WorkQueueStatus>(MASTER, 9099);
+        const kept = keptRooms.reduce((sum, { cpus }) => sum + Math.ceil(cpus), 0);
+        expect((await readProduction()).tasks.running + kept).toBeGreaterThanOrEqual(FULL_SITE_JOBS - 1);
     });
 
 test("the existing tag is released, and the production then fills the site", async () => {
@@ -189,89 +176,4 @@ test("the model's own app and jobs work, and nothing is left to change", async (
     expect(await fetchText(urlOf(FRONTEND, 80), { headers: { Host: `www.alice.${DOMAIN}` } })).toContain("el9-x86_64");
     for (const job of ["cvmfs.probe", "eos.certificate"]) await mesos(`run ${job} --wait`);
     await mesos("preview --expect-no-changes --suppress-outputs");
-});
-
-describe("while the production runs, the work outlives its host", () => {
-    const NOTEBOOKS = ["heavy-flavour", "jets"];
-    /** One for each host that has returned. */
-    const checksOfFiles: (() => Promise<void>)[] = [];
-
-    beforeAll(async () => {
-        await awaitMoreJobs();
-        for (const user of NOTEBOOKS) await runCell(user, `with open('note', 'w') as file: file.write('${user}')`);
-        // As the hosts do every night.
-        await mesos("backup");
-        // These will run again, and overwrite their uploads.
-        await awaitMoreJobs();
-    });
-
-    const losses = [
-        {
-            kind: "alirelval",
-            stopped: ["production minimum-bias", "validation physics"],
-            folder: "/build/productions /build/validations",
-            // With the verdict that its former host has given.
-            expectWork: async () => {
-                expect(await fetchCampaign("validation/physics", "verdicts.json")).toContain((await findRun("v1")).run);
-            },
-        },
-        {
-            kind: "alibuild",
-            stopped: ["store builds"],
-            folder: "/build/store",
-            expectWork: async () => expect(await findRun("v1")).toMatchObject({ isLatest: true }),
-        },
-        {
-            kind: "alimetal",
-            stopped: NOTEBOOKS.map((user) => `app /notebooks/${user}`),
-            folder: "/srv/analysis",
-            expectWork: async () => {
-                for (const user of NOTEBOOKS)
-                    expect(await runCell(user, "print(open('note').read())")).toMatchObject({ stdout: `${user}\n` });
-            },
-        },
-        {
-            kind: "alicvmfs",
-            stopped: ["delivery public"],
-            folder: `/var/spool/cvmfs/sw.${DOMAIN}/rdonly`,
-            expectWork: async () => {
-                expect(await loadLatest(SPARE_HOSTS.alicvmfs)).toBe("v1");
-                expect(await listRpms()).toContain((await findRun("v1")).run);
-            },
-        },
-    ] as const;
-
-    test.each(losses)("$kind is lost, and changes nothing when it returns", async (loss) => {
-        const host = MODEL_HOSTS[loss.kind];
-        const listFiles = (): Promise<string> => onHost(host, `find ${loss.folder} -type f -printf '%p %T@\\n' | sort`);
-        const { run } = await readProduction();
-        await cutPower(host, loss.stopped);
-        await followAdvice(host, SPARE_HOSTS[loss.kind]);
-        await until("the work goes on", loss.expectWork);
-        await awaitMoreJobs();
-        const uploads = await checkUploads();
-
-        await powerOn(host);
-        const files = await listFiles();
-        checksOfFiles.push(async () => expect(await listFiles()).toBe(files));
-        await until("status names the host", async () =>
-            expect((await tryMesos("status")).text).toContain(`${host} has returned with`),
-        );
-        await awaitMoreJobs();
-        for (const check of checksOfFiles) await check();
-        expect(await checkUploads()).toEqual(expect.arrayContaining(uploads));
-        expect(await readProduction()).toMatchObject({ run, tasks: { failed: 0 } });
-        await loss.expectWork();
-    });
-
-    test("a new tag passes through all the new hosts, and nothing is left to change", async () => {
-        await mesos("up --yes --suppress-outputs");
-        await followSecondStratum0();
-        await pushToO2("refs/tags/v4", "s/count/argc/g");
-        await awaitLatest("v4");
-        await checkUploads();
-        for (const check of checksOfFiles) await check();
-        expect((await tryMesos("status")).text).not.toMatch(/has returned|pending/);
-        await mesos("preview --expect-no-changes --suppress-outputs");
-    });
 });

@@ -27,12 +27,15 @@ import {
     VICTIM,
     WAIT,
 } from "../e2e/support/powerSite";
+import { NO_SITE, startFrom } from "../e2e/support/startingPoints";
 import { eventually, pause, tell } from "../e2e/support/steps";
 
 const SEED = Number(process.env["PULUMI_MESOS_SEED"] ?? 1);
 const IDENTITY = "cd /data/mesos/agent; readlink meta/slaves/latest; cat volumes/roles/*/*/born";
 const TASK = "pgrep -xf 'sleep 9999999'";
 const REPOSITORY = `/srv/store/restic/power/files/${VICTIM}`;
+
+startFrom(NO_SITE);
 
 /** Shortly after a new file has appeared. */
 interface Moment {
@@ -263,7 +266,7 @@ test("without its data disk, the host starts nothing on the mount point, and the
     expect(await onVictim(IDENTITY)).toBe(before);
 });
 
-test.each(planCuts(countRuns(20, 20)))(
+test.each(planCuts(countRuns(2 * activities.length, 20)))(
     `cut $# of seed ${SEED}: during $name, $delayMs ms after $pattern`,
     async ({ cut, ...moment }) => {
         const before = await onVictim(IDENTITY);

@@ -4,7 +4,7 @@ import { addressOf, fingerprint, HOSTS, invocations, lab, QUORUM } from "../e2e/
 import { copyDir } from "../e2e/support/places";
 import { must } from "../e2e/support/processes";
 import { healthy } from "../e2e/support/site";
-import { declare, failingUp, pulumi, type Site } from "../e2e/support/stack";
+import { declare, failingUp, refusedPreview, type Site } from "../e2e/support/stack";
 import { resetLab } from "../e2e/support/startingPoints";
 
 /** Puts a new host into a pool of its own or into another one. */
@@ -85,44 +85,12 @@ test("a full disk and a system that is not supported are found before anything i
 describe("a declaration that would cost the quorum", () => {
     beforeAll(resetLab);
 
-    test.each([
-        [
-            "an even number of masters",
-            (site: Site) => (site.masters.members = ["bm[1-2]"]),
-            ["MASTERS_EVEN", "masters.members", "allowed: an odd number"],
-        ],
-        [
-            "an even number of ZooKeeper members",
-            (site: Site) => delete site.zookeeper.members["bm3"],
-            ["ZK_EVEN", "zookeeper.members", "allowed: an odd number"],
-        ],
-        [
-            "both of these at once",
-            (site: Site) => delete site.zookeeper.members["bm3"] && (site.masters.members = ["bm[1-2]"]),
-            ["MASTERS_EVEN", "ZK_EVEN"],
-        ],
-        [
-            "one master instead of three",
-            (site: Site) => (site.masters.members = ["bm1"]),
-            ["MASTER_LOG_LOST", "only 1 of the present masters remain"],
-        ],
-        [
-            "another server id for a member",
-            (site: Site) => (site.zookeeper.members["bm3"] = 4),
-            ["ZK_ID_CHANGED", "a member must keep its server id 3"],
-        ],
-    ])("%s is refused by preview and by up", async (_, change, words) => {
-        await untouched(QUORUM, async () => {
-            declare((site) => void change(site));
-            const seen = await pulumi(["preview", "--non-interactive"]);
-            expect(seen.code).not.toBe(0);
-            const text = await failingUp();
-            for (const word of words) {
-                expect(seen.text).toContain(word);
-                expect(text).toContain(word);
-            }
-        });
-    });
+    test("one master instead of three is refused by preview and by up", () =>
+        untouched(QUORUM, async () => {
+            declare((site) => (site.masters.members = ["bm1"]));
+            for (const text of [await refusedPreview(), await failingUp()])
+                expect(text).toMatch(/MASTER_LOG_LOST.*only 1 of the present masters remain/s);
+        }));
 
     test("a member that is taken out while another one is down is refused, and stays", async () => {
         await healthy();

@@ -75,14 +75,19 @@ export async function bootLab(): Promise<void> {
     await Promise.all(listExtraHosts().map(powerOn));
 }
 
-/** Deletes all hosts, whatever state they are in, and boots those of the copy. */
-export async function restoreLab(name: string): Promise<void> {
-    tell(`restores the lab from "${name}"`);
+/** Deletes all hosts, whatever state they are in, and brings back the stack and the working folder of the copy. */
+export async function restoreStack(name: string): Promise<void> {
     const saved = folderOf(name);
     await lab("down", "--purge");
     rmSync(copyDir(), { recursive: true, force: true });
     await copyTree(join(saved, "work"), copyDir());
     replaceState(join(saved, "state"), findBackend());
-    await copyHosts(join(saved, "hosts"), HOSTS_DIR);
+}
+
+/** The same, and boots the hosts of the copy. */
+export async function restoreLab(name: string): Promise<void> {
+    tell(`restores the lab from "${name}"`);
+    await restoreStack(name);
+    await copyHosts(join(folderOf(name), "hosts"), HOSTS_DIR);
     await bootLab();
 }

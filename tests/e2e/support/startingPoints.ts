@@ -1,5 +1,5 @@
 /** The sites that long suites start from. Each is deployed once in a run, and comes from a saved copy after that. */
-import { bootLab, isSaved, restoreLab, saveLab } from "./savedLab";
+import { bootLab, isSaved, restoreLab, restoreStack, saveLab } from "./savedLab";
 import { healthy } from "./site";
 import { forgetOutputs, up } from "./stack";
 import { tell } from "./steps";
@@ -8,7 +8,7 @@ import { declareServing, waitUntilServing, writeServed } from "./versions";
 export interface StartingPoint {
     /** Of its saved copy. */
     readonly name: string;
-    /** How it is made from another one. Only the bare site has none: the tier's set-up saves that. */
+    /** How it is made from another one. The bare site needs none: the tier's set-up saves that. */
     readonly recipe?: { readonly from: StartingPoint; readonly deploy: () => Promise<unknown> };
     /** A copy starts like a site after a power failure. This waits for whatever must run besides ZooKeeper and Mesos. */
     readonly waitUntilReady?: () => Promise<unknown>;
@@ -16,6 +16,9 @@ export interface StartingPoint {
 
 /** ZooKeeper, masters and agents, as in lab/Pulumi.lab.yaml. */
 export const BARE_SITE: StartingPoint = { name: "bare" };
+
+/** No hosts at all, for a suite that adds its own. */
+export const NO_SITE: StartingPoint = { name: "none" };
 
 /** The site of `declareServing`, with version v1 of the app. */
 export const SERVING_SITE: StartingPoint = {
@@ -54,4 +57,4 @@ export function startFrom(point: StartingPoint): void {
 }
 
 /** Brings the lab to the suite's starting point. This happens by itself before the first test. */
-export const resetLab = (): Promise<void> => reach(chosen);
+export const resetLab = (): Promise<void> => (chosen === NO_SITE ? restoreStack(BARE_SITE.name) : reach(chosen));

@@ -1,18 +1,17 @@
-/** Servers lose their data, and `up` reaches them before `restore` does. The tests build on each other. */
+/** Servers lose their data, and `up` reaches them before `restore` does. It leaves a database, whose volume has "v1 precious". */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { SiteStatus } from "../../operations/observe/status/model";
-import { AGENTS, on, QUORUM } from "../e2e/support/hosts";
-import { ROOT } from "../e2e/support/places";
-import { database, keyFile, listSleepers, readVolumes, setUpBackups, sleeper } from "../e2e/support/rebuild";
-import { refused, succeeds } from "../e2e/support/rescue";
-import { healthy } from "../e2e/support/site";
-import { failingUp, NOW, pulumi } from "../e2e/support/stack";
-import { eventually, tell } from "../e2e/support/steps";
-import { mustVerb, startVerb, tryVerb } from "../e2e/support/verbs";
-import { declareServices, FIRST, marathonPassword, runningTasks, write } from "../e2e/support/work";
+import type { SiteStatus } from "../../../operations/observe/status/model";
+import { AGENTS, on, QUORUM } from "../../e2e/support/hosts";
+import { ROOT } from "../../e2e/support/places";
+import { database, keyFile, listSleepers, readVolumes, setUpBackups, sleeper } from "../../e2e/support/rebuild";
+import { refused, succeeds } from "../../e2e/support/rescue";
+import { healthy } from "../../e2e/support/site";
+import { failingUp, NOW, pulumi } from "../../e2e/support/stack";
+import { eventually, tell } from "../../e2e/support/steps";
+import { mustVerb, startVerb, tryVerb } from "../../e2e/support/verbs";
+import { declareServices, FIRST, marathonPassword, runningTasks, write } from "../../e2e/support/work";
 
-const TIMEOUT_MS = 1_200_000;
 const CONFIRMED = { PULUMI_MESOS_CONFIRM: "lab" };
 
 let original: { tasks: string[]; processes: string[] };
@@ -28,9 +27,8 @@ async function deploy(env: NodeJS.ProcessEnv, ...flags: string[]): Promise<void>
     if (code !== 0) throw new Error(text);
 }
 
-test(
-    "a site with a database is backed up",
-    async () => {
+export function testEmptyCluster(): void {
+    test("a site with a database is backed up", async () => {
         const backup = await setUpBackups();
         write("apps", "db", database("db", "v1", AGENTS[0]));
         write("apps", "web", sleeper("web"));
@@ -44,13 +42,9 @@ test(
         await marathonPassword();
         original = { tasks: await runningTasks(), processes: await listSleepers() };
         expect(original.processes).toHaveLength(2);
-    },
-    TIMEOUT_MS,
-);
+    });
 
-test(
-    "`why` explains a member with damaged data, and its runbook repairs it",
-    async () => {
+    test("`why` explains a member with damaged data, and its runbook repairs it", async () => {
         const host = QUORUM[2];
         await on(
             host,
@@ -63,13 +57,9 @@ test(
         await on(host, readCommands("masters.md"));
         await healthy();
         expect(text).toMatch(/crash\s+loop.*No snapshot found.*runbooks\/masters\.md/s);
-    },
-    TIMEOUT_MS,
-);
+    });
 
-test(
-    "all servers are emptied: status, preview and `up` name `restore`, and nothing starts",
-    async () => {
+    test("all servers are emptied: status, preview and `up` name `restore`, and nothing starts", async () => {
         const wipe = `for unit in marathon metronome mesos-master zookeeper; do systemctl disable --now $unit; rm -f /etc/systemd/system/$unit.service; done
         rm -r /var/lib/zookeeper /var/lib/mesos/master && systemctl daemon-reload`;
         await Promise.all(QUORUM.map((host) => on(host, wipe)));
@@ -80,13 +70,9 @@ test(
         expect(preview.text).toMatch(refusal);
         expect(preview.code).not.toBe(0);
         for (const host of QUORUM) await on(host, "test ! -e /var/lib/zookeeper");
-    },
-    TIMEOUT_MS,
-);
+    });
 
-test(
-    "with a confirmation an empty cluster forms, and status reports the orphans",
-    async () => {
+    test("with a confirmation an empty cluster forms, and status reports the orphans", async () => {
         await deploy(CONFIRMED, "--target", "**:HostConfig::**");
         await healthy();
         expect(await failingUp("--refresh")).toContain("/e2e/db would start on empty volumes");
@@ -97,13 +83,9 @@ test(
                 "no scheduler for 2 tasks and 1 volume (/e2e/db) of marathon, which now runs under",
             ),
         ]);
-    },
-    TIMEOUT_MS,
-);
+    });
 
-test(
-    "`restore --replace` brings the old cluster back: each app once, the database on its old volume",
-    async () => {
+    test("`restore --replace` brings the old cluster back: each app once, the database on its old volume", async () => {
         const restore = ["restore", "-i", keyFile()];
         expect(await refused(...restore)).toMatch(/the agents have 2 tasks and 1 volume of .*fix: --replace lab/s);
         expect(await succeeds(...restore, "--replace", "lab", "--check")).toContain("also runs 2 tasks");
@@ -112,13 +94,9 @@ test(
         expect({ tasks: await runningTasks(), processes: await listSleepers() }).toEqual(original);
         expect(await readVolumes()).toEqual(["db: v1", "db: v1 precious"]);
         expect(await succeeds(...restore, "--check")).not.toContain("another cluster");
-    },
-    TIMEOUT_MS,
-);
+    });
 
-test(
-    "`restore discard` removes the volume that the empty cluster has left",
-    async () => {
+    test("`restore discard` removes the volume that the empty cluster has left", async () => {
         const orphans = (await readStatus()).work?.filter(({ kind }) => kind === "orphan") ?? [];
         expect(orphans.map(({ text }) => text)).toEqual([expect.stringContaining("for 1 volume (/e2e/db)")]);
         const id = orphans[0]?.name ?? "";
@@ -127,6 +105,5 @@ test(
         await mustVerb("restore", "discard", id).finally(() => delete process.env["PULUMI_MESOS_CONFIRM"]);
         expect((await readStatus()).problems).toEqual([]);
         expect(await readVolumes()).toEqual(["db: v1 precious"]);
-    },
-    TIMEOUT_MS,
-);
+    });
+}

@@ -1,8 +1,8 @@
-/** Restores from a backup that is older than the site. The tests build on each other. */
-import { mesosDistribution } from "../../lab/distribution";
-import { agentAnswers, ask, leadingMaster, operatorAuth } from "../e2e/support/endpoints";
-import { addressOf, AGENTS, lab, on, powerOn, QUORUM } from "../e2e/support/hosts";
-import { load } from "../e2e/support/load";
+/** Restores from a backup that is older than the site. */
+import { mesosDistribution } from "../../../lab/distribution";
+import { agentAnswers, ask, leadingMaster, operatorAuth } from "../../e2e/support/endpoints";
+import { addressOf, AGENTS, lab, on, powerOn, QUORUM } from "../../e2e/support/hosts";
+import { load } from "../../e2e/support/load";
 import {
     database,
     expectRemovedToStayRemoved,
@@ -16,11 +16,11 @@ import {
     stopRuns,
     writeAfterBackup,
     writeBeforeBackup,
-} from "../e2e/support/rebuild";
-import { forgetStack, lose, refused, startRescue, succeeds } from "../e2e/support/rescue";
-import { up } from "../e2e/support/stack";
-import { eventually, pause, tell } from "../e2e/support/steps";
-import { HTTP_PORT, web } from "../e2e/support/versions";
+} from "../../e2e/support/rebuild";
+import { forgetStack, lose, refused, startRescue, succeeds } from "../../e2e/support/rescue";
+import { up } from "../../e2e/support/stack";
+import { eventually, pause, tell } from "../../e2e/support/steps";
+import { HTTP_PORT, web } from "../../e2e/support/versions";
 import {
     askMarathon,
     askMetronome,
@@ -31,12 +31,11 @@ import {
     removeDefinition,
     runningTasks,
     write,
-} from "../e2e/support/work";
+} from "../../e2e/support/work";
 
 const [DB_HOST, LATE_HOST, SURVIVOR] = AGENTS;
 /** The real Marathon asks for the state of its tasks, and scales its apps, 15 s after it has started. */
 const SETTLE_MS = 25_000;
-const TIMEOUT_MS = 1_200_000;
 
 let backup: object;
 
@@ -78,9 +77,8 @@ async function startRun(name: string): Promise<void> {
 
 const restoreArguments = (): string[] => ["restore", "-i", keyFile()];
 
-test(
-    "a backup is made, and then the site changes",
-    async () => {
+export function testOlderBackup(): void {
+    test("a backup is made, and then the site changes", async () => {
         backup = await setUpBackups();
         writeBeforeBackup();
         write("apps", "web", web("v1", { instances: 2 }));
@@ -101,14 +99,10 @@ test(
         await up();
         await startRun("late");
         await changeMarathon("/v2/apps/e2e/manual", "PUT", database("manual", "v1", DB_HOST));
-        await volumesHave("crashed: v1 v2", "db: v1 v2", "late: v1", "manual: v1");
-    },
-    TIMEOUT_MS,
-);
+        await volumesHave("crashed: v1 v2", "db: v1 precious v2", "late: v1", "manual: v1");
+    });
 
-test(
-    "all masters lost: an interrupted restore keeps every task, run and volume, and fails no request",
-    async () => {
+    test("all masters lost: an interrupted restore keeps every task, run and volume, and fails no request", async () => {
         const isUndisturbed = (id: string) => !/^e2e_(crashed|manual)\./.test(id);
         const [tasks, runs] = [(await runningTasks()).filter(isUndisturbed), await listRuns("late")];
         const podInstances = async () =>
@@ -156,7 +150,7 @@ test(
         } finally {
             tell(`load: ${JSON.stringify(await requests.stop())}`);
         }
-        await volumesHave("crashed: v1 v2 v2", "db: v1 v2", "late: v1", "manual: v1 v2");
+        await volumesHave("crashed: v1 v2 v2", "db: v1 precious v2", "late: v1", "manual: v1 v2");
         expect((await runningTasks()).filter(isUndisturbed)).toEqual(tasks);
         expect([await podInstances(), await servicePorts()]).toEqual([pods, ports]);
         expect([await listRuns("late"), await listRuns("early")]).toEqual([runs, []]);
@@ -166,21 +160,17 @@ test(
         expect(weights).toEqual([{ role: "services", weight: 3 }]);
         expect((await requests.stop()).failed).toEqual({});
         await up("--refresh", "--expect-no-changes");
-    },
-    TIMEOUT_MS,
-);
+    });
 
-test("Metronome still controls the run that it has taken over", async () => {
-    const before = await listSleepers();
-    await stopRuns("late");
-    await eventually("its task ends", async () =>
-        (await listSleepers()).length === before.length - 1 ? true : undefined,
-    );
-});
+    test("Metronome still controls the run that it has taken over", async () => {
+        const before = await listSleepers();
+        await stopRuns("late");
+        await eventually("its task ends", async () =>
+            (await listSleepers()).length === before.length - 1 ? true : undefined,
+        );
+    });
 
-test(
-    "Pulumi's state lost too, and an agent down: the restore asks for it, and starts no old version",
-    async () => {
+    test("Pulumi's state lost too, and an agent down: the restore asks for it, and starts no old version", async () => {
         removeDefinition("apps", "pod");
         await up();
         declareSite({ services: 3 }, { newcomer: { roles: ["tests"], users: ["nobody"] } });
@@ -196,16 +186,12 @@ test(
 
         tell(await succeeds(...restoreArguments()));
         await pause(SETTLE_MS);
-        await volumesHave("crashed: v1 v2 v2 v2", "db: v1 v2 v2", "late: v1 v1", "manual: v1 v2 v2");
+        await volumesHave("crashed: v1 v2 v2 v2", "db: v1 precious v2 v2", "late: v1 v1", "manual: v1 v2 v2");
         await expectRemovedToStayRemoved();
         await up("--refresh", "--expect-no-changes");
-    },
-    TIMEOUT_MS,
-);
+    });
 
-test(
-    "an agent whose volumes are all in the backup may be down during the restore",
-    async () => {
+    test("an agent whose volumes are all in the backup may be down during the restore", async () => {
         await succeeds("backup");
         await lose(...QUORUM);
         await lab("power-cut", LATE_HOST);
@@ -214,8 +200,7 @@ test(
         expect(text).toContain(`app /e2e/late: volume "data" on ${LATE_HOST} is kept, and waits for its agent`);
         expect(text).toContain(`PROBLEM: agents have not registered again: ${LATE_HOST}`);
         await powerOn(LATE_HOST);
-        await volumesHave("crashed: v1 v2 v2 v2", "db: v1 v2 v2", "late: v1 v1 v1", "manual: v1 v2 v2");
+        await volumesHave("crashed: v1 v2 v2 v2", "db: v1 precious v2 v2", "late: v1 v1 v1", "manual: v1 v2 v2");
         await succeeds(...restoreArguments());
-    },
-    TIMEOUT_MS,
-);
+    });
+}

@@ -1,0 +1,103 @@
+/** The state is lost at bad moments: while all secrets are renewed, and with the site's own authority in it. No task notices. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { agentIds, leadingMaster } from "../../e2e/support/endpoints";
+import { copyDir } from "../../e2e/support/places";
+import { must, parentOf, processesLike } from "../../e2e/support/processes";
+import { forgetStack, refused, succeeds } from "../../e2e/support/rescue";
+import { authorities, running, serial, upUnderLoad } from "../../e2e/support/secure";
+import { healthy } from "../../e2e/support/site";
+import { forgetOutputs, startUp, up } from "../../e2e/support/stack";
+import { eventually } from "../../e2e/support/steps";
+import { leaderOf, marathonPassword, runningTasks, SERVERS } from "../../e2e/support/work";
+import { changeCommitted, changeSite, INSTANCES } from "./site";
+
+/** Starts an up and ends its engine as soon as it has said something, as a machine that fails would. */
+async function cutShort(...said: readonly RegExp[]): Promise<void> {
+    const run = startUp();
+    for (const pattern of said) await run.says(pattern);
+    const [plugin = 0] = processesLike(new RegExp(`${copyDir()}/bin/plugin/plugin\\.js`));
+    process.kill(parentOf(plugin) ?? 0, "SIGKILL");
+    await run.ended;
+    forgetOutputs();
+}
+
+async function tasksAgain(wanted: readonly string[]): Promise<void> {
+    await eventually("Marathon knows its tasks", async () =>
+        (await runningTasks()).join() === wanted.join() ? true : undefined,
+    );
+}
+
+/** Adopts the site as it was left half-way, and holds it against what ran before. */
+async function adoptHalf(tasks: readonly string[], ids: Readonly<Record<string, string>>): Promise<void> {
+    await forgetStack();
+    const why = await refused("adopt");
+    expect(why).toMatch(/nothing was changed: not all secrets can be read from the hosts/);
+    expect(why).toMatch(/principal-\w+: .* \| /);
+    const master = await eventually("a master leads", leadingMaster);
+    await marathonPassword();
+    const server = await eventually("Marathon leads", leaderOf);
+    const told = await succeeds("adopt", "--as-on", master, "--as-on", server);
+    expect(told).toMatch(/other secrets, which the next up replaces: \w+/);
+    await up();
+    await marathonPassword();
+    await healthy();
+    await tasksAgain(tasks);
+    expect(await agentIds()).toEqual(ids);
+    await up("--refresh", "--expect-no-changes");
+}
+
+const configure = (...args: string[]): Promise<string> =>
+    must(process.execPath, ["toolchain/pulumi.mjs", "config", ...args, "--stack", "lab"], { cwd: copyDir() });
+
+export function testAdoptions(): void {
+    test("lost while secrets were made anew, with the leader still on the former ones", async () => {
+        await marathonPassword();
+        const [tasks, ids] = [await runningTasks(), await agentIds()];
+        expect(tasks).toHaveLength(INSTANCES);
+        changeCommitted((site) => (site["secrets"] = { generation: 3 }));
+        await cutShort(/turn 3 of 3, the leader/);
+        await adoptHalf(tasks, ids);
+    });
+
+    test("lost when all masters have the new ones and refuse the agents, that have the former ones", async () => {
+        const [tasks, ids] = [await runningTasks(), await agentIds()];
+        changeCommitted((site) => (site["secrets"] = { generation: 4 }));
+        await cutShort(/turn 3 of 3, the leader/, /registry recovered[^\n]*, 0 agents active/);
+        await adoptHalf(tasks, ids);
+    });
+
+    test("lost with the site's own authority: another one takes over in three runs, and nobody is ever shown whom he does not trust", async () => {
+        changeSite((site) => {
+            site.masters["tls"] = { mode: "offered" };
+            Object.assign(site["marathon"] as object, { tls: { issuer: "site" } });
+            site["certificates"] = { authority: { protect: false } };
+        });
+        await up();
+        const lost = await authorities();
+        const [tasks, ids] = [await running(lost), await agentIds()];
+        const shown = await Promise.all(SERVERS.map(serial));
+        await forgetStack();
+
+        const told = await succeeds("adopt");
+        expect(told).toMatch(/certificates of the lost authority saved: (\d+) of \1 servers/);
+        expect(readFileSync(join(copyDir(), "Pulumi.lab.yaml"), "utf8")).not.toContain("PRIVATE KEY");
+        await upUnderLoad(lost);
+        expect(await Promise.all(SERVERS.map(serial))).toEqual(shown);
+        const both = await authorities();
+        expect(both.match(/BEGIN/g)).toHaveLength(2);
+
+        await configure("rm", "adopted-certificates");
+        await upUnderLoad(both);
+        expect(new Set([...shown, ...(await Promise.all(SERVERS.map(serial)))]).size).toBe(2 * SERVERS.length);
+
+        await configure("rm", "former-authorities");
+        await upUnderLoad(both);
+        const now = await authorities();
+        expect(now.match(/BEGIN/g)).toHaveLength(1);
+        expect(now.trim()).not.toBe(lost.trim());
+        expect(await running(now)).toEqual(tasks);
+        expect(await agentIds()).toEqual(ids);
+        await up("--refresh", "--expect-no-changes");
+    });
+}
