@@ -19,8 +19,7 @@ import {
     startServers,
 } from "./surroundings";
 
-/** The hosts, and the disk space that a worker must find for a task of the validation. */
-const FREE_GIB = 47;
+const FREE_GIB = 15;
 const GROUPS = { rita: ["alice-members"], ada: ["alice-production", "alice-releases"], otto: ["cms-members"] };
 
 export class Model {

@@ -71,8 +71,9 @@ export async function createHosts(): Promise<void> {
         "Package: cvmfs\nVersion: 0\nArchitecture: all\nDepends: rsync\nMaintainer: lab\nDescription: stand-in\n",
     );
     await must("dpkg-deb", ["--build", scratch("cvmfs"), scratch()]);
+    // A worker must find 40 GB for a task of the validation. These disks take only the space that is used.
     const program = `import { add, prepareShared } from "./lab/hosts.mjs";
-        for (const name of ${JSON.stringify(CONTAINERS)}) await add(name);
+        for (const name of ${JSON.stringify(CONTAINERS)}) await add(name, { disk: "64G" });
         if (${hasOwnKernel}) await add("${OWN_KERNEL}", { ownKernel: true, disk: "16G" });
         await prepareShared(undefined, { further: [${JSON.stringify(scratch("cvmfs_0_all.deb"))}] });`;
     const packages = [process.env["PULUMI_MESOS_LAB_PACKAGES"], ...PACKAGES].join(" ");
