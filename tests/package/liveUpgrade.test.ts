@@ -1,186 +1,158 @@
-/** A site that a released version has built, with tasks running, gets its first `up` from today's package. */
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { stringify } from "yaml";
-import { schedulerSource } from "../../lab/schedulers";
-import { Clients } from "../e2e/support/clients";
-import { addressOf, AGENTS, HOSTS, lab, on, QUORUM } from "../e2e/support/hosts";
-import { BALANCERS, defineApp, NAME_SERVERS } from "../e2e/support/redundantSite";
+/**
+ * A site of the last release is upgraded while clients use its app, a production is half done, and people have accepted and withdrawn
+ * releases. The tests build on each other.
+ */
+import type { PublishedRun } from "../../clients/releases/types";
+import { addBuilds, placeUpstream, STORE, UPSTREAM } from "../e2e/support/builds";
+import { addressOf, AGENTS, on, QUORUM, tryOn } from "../e2e/support/hosts";
 import { baseSite } from "../e2e/support/stack";
-import { eventually, tell } from "../e2e/support/steps";
-import { campaign, MANAGERS } from "../e2e/support/workqueue";
-import { canMakeHosts, makeFolder, mesos, pack, root, run, startMesos } from "./support/installed";
+import { eventually, pause } from "../e2e/support/steps";
+import { awaitHalfDone, expectNoJobRepeated, HELD_PRODUCTION } from "./support/heldProduction";
+import { mesos } from "./support/installed";
+import {
+    describeOnHosts,
+    expectSettled,
+    expectUpgradeUnnoticed,
+    SERVED_APPS,
+    SERVING,
+    testLaterChanges,
+    useSiteOf,
+} from "./support/releasedSite";
 
-const OLDER_RELEASES = ["a66aec9", "52f782f"];
-const UP = ["up", "--yes", "--skip-preview", "--non-interactive"];
+const LAST_RELEASE = "6d63fc8";
+const PUBLISHER = QUORUM[1];
+const WAIT = { timeoutSec: 300, everyMs: 2000 };
 
-const web = {
-    id: "/web",
-    cmd: "exec python3 -m http.server $PORT0",
-    cpus: 0.1,
-    mem: 64,
-    instances: 3,
-    user: "nobody",
-    constraints: [["hostname", "UNIQUE"]],
-    portDefinitions: [{ port: 10000 }],
-    labels: { HAPROXY_GROUP: "external" },
-    healthChecks: [{ protocol: "MESOS_HTTP", portIndex: 0, path: "/", intervalSeconds: 5, timeoutSeconds: 4 }],
-};
-
-const listProcesses = (): Promise<string[]> =>
-    Promise.all(AGENTS.map((host) => on(host, "pgrep -f '^python3 (-m http.server|-c .*ThreadingHTTPServer)'")));
-
-const describeOnHosts = canMakeHosts ? describe : describe.skip;
-const marathon = { members: [QUORUM[0], QUORUM[1]], ...schedulerSource("marathon") };
-// The releases need /leader.
-const metronome = { members: [QUORUM[2]], ...schedulerSource("metronome"), javaOptions: [], principal: "marathon" };
-
-function declareSite(site: string, sections: object): void {
-    const quotas = { services: { limits: { cpus: 2 } } };
-    const declaration = { ...baseSite(), marathon, metronome, apps: ["work"], quotas, ...sections };
-    const file = join(site, "Pulumi.live.yaml");
-    const [salt = ""] = /^encryptionsalt: .*\n/m.exec(readFileSync(file, "utf8")) ?? [];
-    writeFileSync(file, salt + stringify({ config: { "pulumi-mesos:site": declaration } }));
-}
-
-const writeApp = (site: string, name: string, app: object): void =>
-    writeFileSync(join(site, "work", `${name}.json`), JSON.stringify(app));
-
-/** Before the tests, the release deploys the site, and today's package is installed. @returns the site's folder */
-function useSiteOf(release: string, sections: object, apps: Readonly<Record<string, object>>): string {
-    const site = makeFolder(`upgraded-${release}-${Object.keys(apps).join("-")}`);
-    beforeAll(async () => {
-        await lab("up", String(HOSTS.length));
-        run(site, "npm", "install", `git+file://${root}#${release}`);
-        mesos(site, "init", "live");
-        declareSite(site, sections);
-        run(site, "mkdir", "work");
-        for (const [name, app] of Object.entries(apps)) writeApp(site, name, app);
-        mesos(site, "stack", "select", "--create", "live");
-        mesos(site, ...UP);
-        run(site, "npm", "install", pack());
-    });
-    afterAll(() => {
-        mesos(site, "stack", "rm", "live", "--force", "--yes");
-        run(root, process.execPath, "lab/hosts.mjs", "down", "--purge");
-    });
-    return site;
-}
-
-function expectSettled(site: string): void {
-    mesos(site, "preview", "--refresh", "--expect-no-changes");
-    expect(mesos(site, "status")).toMatch(/^app +\/web +ok /m);
-}
-
-/** Older releases have no shared address, so each load balancer gets clients of its own. */
-async function expectUnnoticed(servedVersion: string, work: () => Promise<unknown>): Promise<void> {
-    const all = BALANCERS.map((host) => new Clients(addressOf(host), NAME_SERVERS.map(addressOf)));
-    try {
-        await work();
-        for (const clients of all)
-            await eventually(`version ${servedVersion} is served`, async () => {
-                const tasks = await clients.listServing("web");
-                return (tasks.length === 3 && tasks.every((task) => task.startsWith(`${servedVersion} `))) || undefined;
-            });
-    } finally {
-        await Promise.all(all.map((clients) => clients.stop()));
-    }
-    for (const { attempts, failures, endedStreams } of all) {
-        tell(`${failures.length} of ${attempts} failed, ${endedStreams.length} streams ended`);
-        expect({ failures, endedStreams }).toEqual({ failures: [], endedStreams: [] });
-    }
-}
-
-describeOnHosts.each(["6d63fc8", "c5ccdbd", "d138a8f"])("clients of a site of %s do not notice", (release) => {
-    const sections = { loadBalancer: { hosts: BALANCERS }, discovery: { hosts: NAME_SERVERS } };
-    const site = useSiteOf(release, sections, { web: defineApp("web", "1"), steady: defineApp("steady", "1") });
-
-    test("the upgrade, which restarts no task", async () => {
-        const before = await listProcesses();
-        await expectUnnoticed("1", () => startMesos(site, "up", "--yes", "--refresh"));
-        expect(await listProcesses()).toEqual(before);
-        expectSettled(site);
-    });
-
-    test("the move to today's defaults, which restarts no task", async () => {
-        const before = await listProcesses();
-        declareSite(site, {
-            ...sections,
-            masters: { ...baseSite().masters, recoveryAgentRemovalLimitPercent: 100, registryFetchTimeoutSec: 60 },
-            marathon: {
-                ...marathon,
-                onFailure: "rollBack",
-                crashLoopSec: 60,
-                taskKilling: true,
-                logDefinitions: false,
-                settings: {
-                    scale_apps_interval: 15_000,
-                    launch_queue_request_timeout: 30_000,
-                    leader_proxy_read_timeout: 30_000,
+/** Follows the tags of `greeting`, and compares the output of each with that of the release before it. */
+function describeSections(): object {
+    const scratch = baseSite();
+    addBuilds(scratch);
+    const { builds } = scratch["workloads"] as { builds: { releases: { good: object } } };
+    const follow = { source: "greeting", tags: "v*", everySec: 2 };
+    const stages = [
+        { name: "use", kind: "each", command: "test -s {input}; cat $TOP_ROOT/share/top.txt >{output}" },
+        { name: "compare", kind: "each", command: "diff -s {reference} {input} >{output}", verdict: true },
+    ];
+    const resources = { memMiB: 20, diskMiB: 20 };
+    const workloads = {
+        ...HELD_PRODUCTION.workloads,
+        builds: {
+            ...builds,
+            releases: { tagged: { ...builds.releases.good, qa: undefined, follow, waitFor: ["physics"] } },
+            deliveries: {
+                web: {
+                    host: PUBLISHER,
+                    releases: ["tagged"],
+                    statusPort: 8733,
+                    tarballs: true,
+                    everySec: 1,
+                    freeMiB: 10,
                 },
             },
-            metronome: { ...metronome, logDefinitions: false },
-            loadBalancer: { hosts: BALANCERS, drainSec: 0 },
-        });
-        await expectUnnoticed("1", async () => expect(await startMesos(site, ...UP)).not.toContain("DEFAULT_KEPT"));
-        expect(await listProcesses()).toEqual(before);
-    });
-
-    test("the first update of an app that the release has started", async () => {
-        writeApp(site, "web", defineApp("web", "2"));
-        await expectUnnoticed("2", () => startMesos(site, ...UP));
-        expectSettled(site);
-    });
-});
-
-describeOnHosts("a production that c5ccdbd has begun", () => {
-    const [jobs, finished] = [30, 14];
-    const { pools, frameworks } = baseSite();
-    const waits = `[ {job} -le ${finished} ] || until [ -e /srv/go ]; do sleep 1; done`;
-    const pilot = {
-        ...{ host: MANAGERS, jobs, chunk: 10, eventsPerJob: 1, seed: 1, resources: { memMiB: 20, diskMiB: 20 } },
-        // A repeated job would have another result.
-        command: `${waits}; echo {seed} $(date +%s%N) >{output}`,
-    };
-    const sizes = [{ name: "small", cores: 4, cpus: 0.3, memMiB: 128, diskMiB: 200 }];
-    const sections = {
-        loadBalancer: { hosts: [QUORUM[2]] },
-        pools: Object.fromEntries(
-            Object.entries(pools).map(([name, pool]) => [name, { ...pool, packages: ["coop-computing-tools"] }]),
-        ),
-        frameworks: { ...(frameworks as object), workqueue: { roles: ["workqueue"], users: ["nobody"] } },
-        workloads: {
-            workQueue: { catalog: { hosts: [QUORUM[2]] }, members: [QUORUM[0]], sizes },
-            productions: { pilot },
+        },
+        validations: {
+            physics: {
+                host: AGENTS[0],
+                statusPort: 9181,
+                port: 9124,
+                release: "tagged",
+                inputs: ["/etc/passwd"],
+                resources,
+                stages,
+            },
         },
     };
-    const site = useSiteOf("c5ccdbd", sections, { web });
-    const readResults = async () =>
-        (await on(MANAGERS, "cat /var/lib/mesos-campaign/production-pilot/current/results/*")).trim().split("\n");
+    return { ...SERVING, ...HELD_PRODUCTION, workloads };
+}
 
-    test("continues after the upgrade, and repeats no finished job", async () => {
-        const isHalfDone = async () => (await campaign("production"))?.tasks.done === finished || undefined;
-        await eventually(`${finished} jobs are done`, isHalfDone, { timeoutSec: 180, everyMs: 1000 });
-        const [results, processes] = [await readResults(), await listProcesses()];
-        expect(mesos(site, "preview")).toMatch(/up to 6 /);
-        mesos(site, ...UP, "--refresh");
-        await Promise.all(AGENTS.map((host) => on(host, "touch /srv/go")));
-        mesos(site, "run", "pilot", "--wait");
-        const all = await readResults();
-        expect(all.slice(0, finished)).toEqual(results);
-        expect(all.map((line) => parseInt(line))).toEqual(Array.from({ length: jobs }, (_, index) => index + 1));
-        expect(await listProcesses()).toEqual(processes);
+/** The version in the tarball that a user downloads. */
+async function downloadLatest(): Promise<string | undefined> {
+    const url = `http://${addressOf(PUBLISHER)}:8733/files/tarballs/tagged.here/latest.tar.gz`;
+    const { stdout } = await tryOn(AGENTS[1], `curl -sfL ${url} | tar -tz`);
+    return /\/Packages\/greeting\/(v[\d.]+)-\d+\//.exec(stdout)?.[1];
+}
+
+const awaitLatest = (tag: string): Promise<true> =>
+    eventually(`users get ${tag}`, async () => (await downloadLatest()) === tag || undefined, WAIT);
+
+const pushTag = (tag: string, greeting: string): Promise<string> =>
+    on(
+        STORE,
+        "runuser -u nobody -- env HOME=/ sh -e",
+        `cd ${UPSTREAM}/greeting; echo ${greeting} >greeting.txt
+        git -c user.name=e2e -c user.email=e2e@localhost commit --allow-empty -qam ${tag}; git tag ${tag}`,
+    );
+
+/** Oldest first. */
+async function listReleases() {
+    const answer = await fetch(`http://${addressOf(STORE)}:8731/status.json`);
+    const { releases } = (await answer.json()) as { releases: PublishedRun[] };
+    return releases
+        .toSorted((a, b) => a.run.localeCompare(b.run))
+        .map(({ run, standing, isLatest, decision }) => ({ run, standing, isLatest, reason: decision?.reason }));
+}
+
+/** @returns the run */
+const awaitRejection = (index: number): Promise<string> =>
+    eventually(
+        "the tag is rejected",
+        async () => {
+            const release = (await listReleases())[index];
+            return release?.standing === "rejected" ? release.run : undefined;
+        },
+        WAIT,
+    );
+
+/** Leaves v2 accepted against its verdict and the latest release, v3 withdrawn, and v4 rejected. */
+async function decide(site: string): Promise<void> {
+    await awaitLatest("v1.0");
+    await pushTag("v2", "hello");
+    mesos(site, "build", "tagged", "--accept", await awaitRejection(1), "--reason", "intended");
+    await awaitLatest("v2");
+    await pushTag("v3", "hello");
+    await awaitLatest("v3");
+    mesos(site, "build", "tagged", "--withdraw", (await listReleases())[2]?.run ?? "", "--reason", "leak");
+    await awaitLatest("v2");
+    await pushTag("v4", "wrong");
+    await awaitRejection(3);
+}
+
+describeOnHosts(`a site of ${LAST_RELEASE}`, () => {
+    const sections = describeSections();
+    const site = useSiteOf(LAST_RELEASE, sections, SERVED_APPS, { prepare: placeUpstream, use: decide });
+    let results: string[];
+    let releases: Awaited<ReturnType<typeof listReleases>>;
+
+    test("the upgrade fails no request, restarts no task of an app, and hands out no other release", async () => {
+        [results, releases] = [await awaitHalfDone(), await listReleases()];
+        const downloaded = new Set<string | undefined>();
+        const stop = new AbortController();
+        const download = async (): Promise<void> => {
+            for (; !stop.signal.aborted; await pause(1000)) downloaded.add(await downloadLatest());
+        };
+        await Promise.all([download(), expectUpgradeUnnoticed(site).finally(() => stop.abort())]);
+        // The delivery's server restarts once.
+        expect([...downloaded].filter(Boolean)).toEqual(["v2"]);
+    });
+
+    test("every decision stands, and the next tag is compared with the accepted one", async () => {
+        expect(releases.map(({ isLatest, reason }) => [isLatest, reason])).toEqual([
+            [false, undefined],
+            [true, "intended"],
+            [false, "leak"],
+            [false, undefined],
+        ]);
+        expect(await listReleases()).toEqual(releases);
+        await pushTag("v5", "hello");
+        await awaitLatest("v5");
+        const earlier = releases.map((release) => ({ ...release, isLatest: false }));
+        expect((await listReleases()).slice(0, -1)).toEqual(earlier);
+    });
+
+    test("the production goes on, and repeats no finished job", async () => {
+        await expectNoJobRepeated(site, results);
         expectSettled(site);
     });
-});
 
-describeOnHosts.each(OLDER_RELEASES)("a site of %s", (release) => {
-    const site = useSiteOf(release, { loadBalancer: { hosts: [QUORUM[2]] } }, { web });
-
-    test("is upgraded without a restart of a task", async () => {
-        const before = await listProcesses();
-        mesos(site, ...UP, "--refresh");
-        expect(await listProcesses()).toEqual(before);
-        expectSettled(site);
-    });
+    testLaterChanges(site, sections);
 });

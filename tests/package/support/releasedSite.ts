@@ -1,0 +1,135 @@
+/** A site that a released version has built, and that gets its first `up` from today's package. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { schedulerSource } from "../../../lab/schedulers";
+import { Clients } from "../../e2e/support/clients";
+import { addressOf, AGENTS, HOSTS, lab, on, QUORUM } from "../../e2e/support/hosts";
+import { BALANCERS, defineApp, NAME_SERVERS } from "../../e2e/support/redundantSite";
+import { baseSite } from "../../e2e/support/stack";
+import { eventually, tell } from "../../e2e/support/steps";
+import { canMakeHosts, makeFolder, mesos, pack, root, run, startMesos } from "./installed";
+
+export const UP = ["up", "--yes", "--skip-preview", "--non-interactive"];
+
+export const listProcesses = (): Promise<string[]> =>
+    Promise.all(AGENTS.map((host) => on(host, "pgrep -f '^python3 (-m http.server|-c .*ThreadingHTTPServer)'")));
+
+export const describeOnHosts = canMakeHosts ? describe : describe.skip;
+export const marathon = { members: [QUORUM[0], QUORUM[1]], ...schedulerSource("marathon") };
+// The releases need /leader.
+export const metronome = {
+    members: [QUORUM[2]],
+    ...schedulerSource("metronome"),
+    javaOptions: [],
+    principal: "marathon",
+};
+
+export function declareSite(site: string, sections: object): void {
+    const quotas = { services: { limits: { cpus: 2 } } };
+    const declaration = { ...baseSite(), marathon, metronome, apps: ["work"], quotas, ...sections };
+    const file = join(site, "Pulumi.live.yaml");
+    const [salt = ""] = /^encryptionsalt: .*\n/m.exec(readFileSync(file, "utf8")) ?? [];
+    writeFileSync(file, salt + stringify({ config: { "pulumi-mesos:site": declaration } }));
+}
+
+export const writeApp = (site: string, name: string, app: object): void =>
+    writeFileSync(join(site, "work", `${name}.json`), JSON.stringify(app));
+
+/**
+ * Before the tests, the release deploys the site, and today's package is installed.
+ * @param steps what else happens to the hosts before the release deploys them, and while it is still installed
+ * @returns the site's folder
+ */
+export function useSiteOf(
+    release: string,
+    sections: object,
+    apps: Readonly<Record<string, object>>,
+    steps: { prepare?: () => Promise<unknown>; use?: (site: string) => Promise<unknown> } = {},
+): string {
+    const site = makeFolder(`upgraded-${release}-${Object.keys(apps).join("-")}`);
+    beforeAll(async () => {
+        await lab("up", String(HOSTS.length));
+        await steps.prepare?.();
+        run(site, "npm", "install", `git+file://${root}#${release}`);
+        mesos(site, "init", "live");
+        declareSite(site, sections);
+        run(site, "mkdir", "work");
+        for (const [name, app] of Object.entries(apps)) writeApp(site, name, app);
+        mesos(site, "stack", "select", "--create", "live");
+        mesos(site, ...UP);
+        await steps.use?.(site);
+        run(site, "npm", "install", pack());
+    });
+    afterAll(() => {
+        mesos(site, "stack", "rm", "live", "--force", "--yes");
+        run(root, process.execPath, "lab/hosts.mjs", "down", "--purge");
+    });
+    return site;
+}
+
+export function expectSettled(site: string): void {
+    mesos(site, "preview", "--refresh", "--expect-no-changes");
+    expect(mesos(site, "status")).toMatch(/^app +\/web +ok /m);
+}
+
+/** Older releases have no shared address, so each load balancer gets clients of its own. */
+export async function expectUnnoticed(servedVersion: string, work: () => Promise<unknown>): Promise<void> {
+    const all = BALANCERS.map((host) => new Clients(addressOf(host), NAME_SERVERS.map(addressOf)));
+    try {
+        await work();
+        for (const clients of all)
+            await eventually(`version ${servedVersion} is served`, async () => {
+                const tasks = await clients.listServing("web");
+                return (tasks.length === 3 && tasks.every((task) => task.startsWith(`${servedVersion} `))) || undefined;
+            });
+    } finally {
+        await Promise.all(all.map((clients) => clients.stop()));
+    }
+    for (const { attempts, failures, endedStreams } of all) {
+        tell(`${failures.length} of ${attempts} failed, ${endedStreams.length} streams ended`);
+        expect({ failures, endedStreams }).toEqual({ failures: [], endedStreams: [] });
+    }
+}
+
+export async function expectUpgradeUnnoticed(site: string): Promise<void> {
+    const before = await listProcesses();
+    await expectUnnoticed("1", () => startMesos(site, "up", "--yes", "--refresh"));
+    expect(await listProcesses()).toEqual(before);
+}
+
+export const SERVING = { loadBalancer: { hosts: BALANCERS }, discovery: { hosts: NAME_SERVERS } };
+export const SERVED_APPS = { web: defineApp("web", "1"), steady: defineApp("steady", "1") };
+
+/** What follows the upgrade of a site with {@link SERVING}. */
+export function testLaterChanges(site: string, sections: object): void {
+    test("the move to today's defaults, which restarts no task", async () => {
+        const before = await listProcesses();
+        declareSite(site, {
+            ...sections,
+            masters: { ...baseSite().masters, recoveryAgentRemovalLimitPercent: 100, registryFetchTimeoutSec: 60 },
+            marathon: {
+                ...marathon,
+                onFailure: "rollBack",
+                crashLoopSec: 60,
+                taskKilling: true,
+                logDefinitions: false,
+                settings: {
+                    scale_apps_interval: 15_000,
+                    launch_queue_request_timeout: 30_000,
+                    leader_proxy_read_timeout: 30_000,
+                },
+            },
+            metronome: { ...metronome, logDefinitions: false },
+            loadBalancer: { hosts: BALANCERS, drainSec: 0 },
+        });
+        await expectUnnoticed("1", async () => expect(await startMesos(site, ...UP)).not.toContain("DEFAULT_KEPT"));
+        expect(await listProcesses()).toEqual(before);
+    });
+
+    test("the first update of an app that the release has started", async () => {
+        writeApp(site, "web", defineApp("web", "2"));
+        await expectUnnoticed("2", () => startMesos(site, ...UP));
+        expectSettled(site);
+    });
+}
