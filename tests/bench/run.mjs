@@ -39,6 +39,7 @@ async function runTyped(file, ...args) {
 
 const parts = {
     daily: () => runTyped("daily.ts"),
+    tls: () => runTyped("tls.ts"),
     preview: async () => (await import("./preview.mjs")).preview(),
     scale: async () => (await import("./scale.mjs")).scale(),
     queries: async () => {

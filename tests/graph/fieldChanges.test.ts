@@ -113,7 +113,7 @@ const [chosen = []] = fc.sample(fc.subarray(changes, { minLength: count, maxLeng
     numRuns: 1,
 });
 
-/** Fields that may promise to keep tasks. tests/long/upgrade.test.ts changes the distribution; the lab's containers run without `systemdSupport`. */
+/** Fields that may promise to keep tasks. long/distributions changes the distribution; the lab's containers run without `systemdSupport`. */
 const triedOnMesos = [...inPlaceSamples.map(({ field }) => field.split(" ")[0]), "distribution", "systemdSupport"];
 
 /** These have broken their promises before. */
