@@ -24,7 +24,7 @@ const PUBLISHER = QUORUM[1];
 const WAIT = { timeoutSec: 300, everyMs: 2000 };
 
 /** Follows the tags of `greeting`, and compares the output of each with that of the release before it. */
-function describeSections(): object {
+function describeSections(campaignFields: object = {}): object {
     const scratch = baseSite();
     addBuilds(scratch);
     const { builds } = scratch["workloads"] as { builds: { releases: { good: object } } };
@@ -36,6 +36,7 @@ function describeSections(): object {
     const resources = { memMiB: 20, diskMiB: 20 };
     const workloads = {
         ...HELD_PRODUCTION.workloads,
+        productions: { pilot: { ...HELD_PRODUCTION.workloads.productions.pilot, ...campaignFields } },
         builds: {
             ...builds,
             releases: { tagged: { ...builds.releases.good, qa: undefined, follow, waitFor: ["physics"] } },
@@ -52,6 +53,7 @@ function describeSections(): object {
         },
         validations: {
             physics: {
+                ...campaignFields,
                 host: AGENTS[0],
                 statusPort: 9181,
                 port: 9124,
@@ -118,8 +120,7 @@ async function decide(site: string): Promise<void> {
 }
 
 describeOnHosts(`a site of ${LAST_RELEASE}`, () => {
-    const sections = describeSections();
-    const site = useSiteOf(LAST_RELEASE, sections, SERVED_APPS, { prepare: placeUpstream, use: decide });
+    const site = useSiteOf(LAST_RELEASE, describeSections(), SERVED_APPS, { prepare: placeUpstream, use: decide });
     let results: string[];
     let releases: Awaited<ReturnType<typeof listReleases>>;
 
@@ -154,5 +155,5 @@ describeOnHosts(`a site of ${LAST_RELEASE}`, () => {
         expectSettled(site);
     });
 
-    testLaterChanges(site, sections);
+    testLaterChanges(site, describeSections({ ownWorkers: true }));
 });
