@@ -13,7 +13,7 @@ export interface UnpinnedSource {
 }
 
 const PINNED_PATH =
-    /^config\.(?:[^:]+:)?site\.((?:(?:hosts|pools)\..+\.)?distribution|nodejs|(?:zookeeper|marathon|metronome)\.(?:tarball|image|packageFile))$/;
+    /^config\.(?:[^:]+:)?site\.((?:(?:hosts|pools)\..+\.)?distribution|nodejs|pages\.login\.tarball|(?:zookeeper|marathon|metronome)\.(?:tarball|image|packageFile))$/;
 
 function describeSource(text: string, path: string, map: YAMLMap): UnpinnedSource | undefined {
     const source: unknown = map.get("source", true);

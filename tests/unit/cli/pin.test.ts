@@ -5,7 +5,10 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pinSources } from "../../../cli/pin/command";
+import { findUnpinned } from "../../../cli/pin/sources";
 import { sha256 } from "../../../operations/rescue/manifest";
+import { type JsonSchema, listVariants, siteJsonSchema } from "../../../site/jsonSchema";
+import { fieldsOf } from "../../support/schemaValues";
 
 const cwd = mkdtempSync(join(tmpdir(), "pin-"));
 const file = join(cwd, "Pulumi.x.yaml");
@@ -63,4 +66,25 @@ test.each([
     expect([status, text.match(/sha256/g)?.length]).toEqual([1, 1]);
     expect(output).toMatch(new RegExp(`Pulumi.x.yaml:3: nodejs: .*: ${reason}`));
     expect(output).not.toContain("hidden");
+});
+
+function listPathsWithChecksum(schema: JsonSchema, path: readonly string[]): (readonly string[])[] {
+    return listVariants(schema).flatMap((variant) => {
+        const { additionalProperties: entry, items } = variant;
+        const children = Object.entries({ ...fieldsOf(variant), anyKey: entry, 0: items }).filter(
+            (child): child is [string, JsonSchema] => typeof child[1] === "object",
+        );
+        if ("sha256" in fieldsOf(variant)) return [path];
+        return children.flatMap(([key, child]) => listPathsWithChecksum(child, [...path, key]));
+    });
+}
+
+test("every field of the schema that takes a checksum is found", () => {
+    const paths = listPathsWithChecksum(siteJsonSchema(), []);
+    const found = paths.flatMap((path) => {
+        const site = path.reduceRight<object>((value, key) => ({ [key]: value }), { source: "a.tgz" });
+        return findUnpinned(JSON.stringify({ config: { site } })).map((source) => source.path);
+    });
+    expect(found).toEqual(paths.map((path) => path.join(".")));
+    expect(found).toContain("pages.login.tarball");
 });
