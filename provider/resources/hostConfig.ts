@@ -47,7 +47,7 @@ import { checkChange } from "./hostChecks";
 import { previewDocker, previewFlavour, previewLostWork, previewMovedWork } from "./hostPreview";
 import { ignoreUnknown, isExporterList, isMachineReplaced, outputsAfter, outputsBefore } from "./hostProperties";
 import {
-    checkThat,
+    refuseUnless,
     type Context,
     type DiffResult,
     InitError,
@@ -235,10 +235,10 @@ export function hostConfigType(dependencies: HostConfigDependencies, readStatus?
                 issues.push(...((await dependencies.strategy(config).findObjections?.(config, before)) ?? []));
             if (issues.length > 0) {
                 dependencies.tier(config).noteRefusal(config.host);
-                return checkThat(false, "", `refused; the host was not changed\n${formatIssues(issues)}`);
+                return refuseUnless(false, `refused; the host was not changed\n${formatIssues(issues)}`);
             }
             const refusal = await refuseVolumeLoss(config, before, context);
-            if (refusal !== undefined) return checkThat(false, "", refusal.message);
+            if (refusal !== undefined) return refuseUnless(false, refusal.message);
             const postponed = await dependencies.strategy(config).postponeChanges?.(config, before);
             if (postponed === undefined || postponed.config === config) return [];
             for (const reason of postponed.reasons)

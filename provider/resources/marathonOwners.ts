@@ -6,7 +6,7 @@ import { lookUp } from "../../common/lookup";
 import { projectOf, stackOf } from "../urn";
 import type { Properties } from "../wire";
 import { type MarathonDependencies, parseServer } from "./marathonServer";
-import { checkThat, type Context, type ResourceType } from "./resource";
+import { refuseUnless, type Context, type ResourceType } from "./resource";
 
 const MANUAL = "docs/teams.md#move-an-app";
 
@@ -42,7 +42,7 @@ export function withOwnerCheck(dependencies: MarathonDependencies, type: Resourc
             const owner = found.kind === "known" ? found.value : undefined;
             if (owner === undefined) return result;
             if (previous === undefined || type.diff(previous, result.inputs, context).changes.length > 0)
-                return { failures: checkThat(false, "definition", describeRefusal(id, owner)) };
+                return { failures: refuseUnless(false, describeRefusal(id, owner)) };
             const fix = `remove it from one of the two, which leaves it running (${MANUAL})`;
             context.log(
                 "warning",

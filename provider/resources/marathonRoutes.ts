@@ -8,7 +8,7 @@ import { type App, instancesOf } from "../../clients/marathon/definitions";
 import { asString, isObject, type Json, type JsonObject, UNKNOWN } from "../../common/json";
 import { isRunFor } from "../../common/runContext";
 import { listRunning } from "./occupiedIds";
-import { type CheckFailure, checkThat } from "./resource";
+import { type CheckFailure, refuseUnless } from "./resource";
 
 export interface BalancerInputs extends Balancers {
     /** As declared, which may be ahead of what they report. @default - they are asked */
@@ -90,7 +90,7 @@ export async function checkRoutes(
         return `the load balancers serve ${holder} at ${address}, and it stays with that app\n  fix: choose another port or host name, or take it from ${holder} first`;
     });
     const reasons = [...(instancesOf(definition) === 0 ? [] : refusals), ...conflicts];
-    return checkThat(reasons.length === 0, "definition", reasons.map((reason) => `${id}: ${reason}`).join("\n"));
+    return refuseUnless(reasons.length === 0, reasons.map((reason) => `${id}: ${reason}`).join("\n"));
 }
 
 /** Whether a load balancer still has the app, whose successor then does not have its addresses yet. */

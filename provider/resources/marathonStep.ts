@@ -45,7 +45,7 @@ import { describeOtherDefinition, requireFreeId } from "./occupiedIds";
 import {
     type CheckFailure,
     type CheckResult,
-    checkThat,
+    refuseUnless,
     type Context,
     InitError,
     refuseFindings,
@@ -148,7 +148,7 @@ export class DefinitionStep {
         const live = (await this.connection.client.getFacts()) && (await this.readLive(old.id));
         const changes = findChanges(live?.definition ?? old);
         const reason = `${old.id}: Marathon cannot change the resources of an instance with persistent volumes: ${changes.join(", ")}\n  fix: undo the change; or declare a second ${this.kind} with the new resources, copy the data, and then remove this one`;
-        return checkThat(changes.length === 0, "definition", reason);
+        return refuseUnless(changes.length === 0, reason);
     }
 
     private async checkVolumes(previous: Properties | undefined, normal: App): Promise<CheckFailure[]> {

@@ -12,7 +12,7 @@ import { allowsChange, allowsRemoval, allowsRemovalAnywhere, isEmptyApp, refuseL
 import { explainOrphanedVolumes } from "../gate/emptyQuorum";
 import { stackOf } from "../urn";
 import { findDifferences, type Properties } from "../wire";
-import { type CheckFailure, checkThat, type Context, type ResourceType } from "./resource";
+import { type CheckFailure, checkThat, refuseUnless, type Context, type ResourceType } from "./resource";
 
 const isConfirmed = ({ cluster, confirmed }: Properties, id: string, effect: Effect = "volumes"): boolean =>
     allowsChange({ cluster: asString(cluster), confirmed: confirmed === true }, effect, id);
@@ -30,9 +30,8 @@ export function checkVolumeLoss(previous: Properties, wanted: Properties, defini
     )
         return [];
     const { kind, causes } = classifyChange(before, definition);
-    return checkThat(
+    return refuseUnless(
         kind !== "replace",
-        "definition",
         `${before.id}: the data on its persistent volumes would be lost, because Marathon must delete and recreate it: ${causes.join(", ")}\n  fix: undo the change; or declare a second app, copy the data, and then remove this one; to lose the data, ${formatConfirmation(previous, before.id)}`,
     );
 }
@@ -116,7 +115,7 @@ export async function checkOrphanedVolumes(
         return explainOrphanedVolumes({ id: definition.id, cluster, frameworkId }, volumes, orphaned);
     };
     const refusal = await lookUp(explain());
-    if (refusal.kind === "known") return checkThat(refusal.value === undefined, "definition", refusal.value ?? "");
+    if (refusal.kind === "known") return refuseUnless(refusal.value === undefined, refusal.value ?? "");
     context.log("warning", `${definition.id}: not checked for orphaned volumes: ${refusal.reason}`);
     return [];
 }

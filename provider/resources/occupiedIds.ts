@@ -7,7 +7,7 @@ import { formatNames } from "../../common/wording";
 /** @param fields those that differ. Their values may be passwords */
 export const describeOtherDefinition = (subject: string, fields: readonly string[]): string =>
     `${subject} exists already, with another ${formatNames(fields)}; it was not changed\n` +
-    "  fix: declare it as it runs, and change it in a later run: pulumi-mesos capture writes its file once you have moved yours away. Or delete it on the server";
+    "  fix: if it is somebody else's, choose another id. Otherwise declare it as it runs, and change it in a later run: pulumi-mesos capture writes its file once you have moved yours away. Or delete it on the server";
 
 interface Running {
     readonly apps: readonly JsonObject[];

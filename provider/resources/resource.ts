@@ -96,10 +96,13 @@ export class InitError extends Error {
 export const checkThat = (isValid: boolean, property: string, reason: string): CheckFailure[] =>
     isValid ? [] : [{ property, reason }];
 
+/** A failure of the whole resource. For one that names a property, the engine prints that property's whole value before the reason. */
+export const refuseUnless = (isValid: boolean, reason: string): CheckFailure[] => checkThat(isValid, "", reason);
+
 /** A failure that lists what a server would refuse in a definition. */
 export function refuseFindings(findings: readonly Finding[], subject: string): CheckFailure[] {
     const refused = findings.filter(({ severity }) => severity === "refused");
-    return checkThat(refused.length === 0, "", `refused; nothing was sent\n${formatIssues(refused, "error", subject)}`);
+    return refuseUnless(refused.length === 0, `refused; nothing was sent\n${formatIssues(refused, "error", subject)}`);
 }
 
 /** One warning for each finding. The engine itself writes "warning:" before it. */

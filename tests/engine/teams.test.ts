@@ -56,6 +56,8 @@ test("init writes a stack that needs no secret of the site, and that stack canno
     stack.writeDefinition("shop-apps/web.json", web);
     const { status, text: refusal } = run("up", "-s", "shop", "--yes");
     expect(refusal).toContain("/web belongs to the stack test of the project pulumi-mesos");
+    // The engine would print the whole definition before the reason, in Go's notation.
+    expect(refusal).not.toContain("{map[");
     expect(status).not.toBe(0);
 });
 
