@@ -87,7 +87,8 @@ function renderLogin({ list, login }: BalancedPages): string[] {
         "",
         "frontend pages:admitted",
         `    bind unix@${login.pagesSocket} user haproxy mode 600`,
-        "    option idle-close-on-response",
+        // After a reload, a connection that the proxy has kept would lead to the old process, with its pages and certificates.
+        "    option httpclose",
         ...renderRoutes(list),
         "    default_backend pages:none",
     ];

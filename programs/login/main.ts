@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { requestText } from "../../clients/http/request";
+import { RequestError, requestText } from "../../clients/http/request";
 import { firstLine } from "../../common/errors";
 import { asObject } from "../../common/json";
 import { readJson } from "../service/files";
@@ -36,6 +36,8 @@ async function findIssuerTrouble({ issuer, caFile }: LoginFile): Promise<string 
             ? undefined
             : `the issuer calls itself ${JSON.stringify(own)}; correct pages.login.issuer`;
     } catch (error) {
+        if (error instanceof RequestError && error.hasBadCertificate)
+            return `the certificate of the issuer ${issuer} is refused (${firstLine(error)}); if it is valid, put its authority into pages.login.ca`;
         return `the issuer ${issuer} does not answer: ${firstLine(error)}`;
     }
 }

@@ -1,5 +1,6 @@
 /** Who reaches a page, and under which name. The real HAProxy, oauth2-proxy and oidc-provider stand before it. */
 import { X509Certificate } from "node:crypto";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import type { RequestHandler } from "../../../../programs/service/httpServer";
@@ -197,6 +198,16 @@ const LDAP_GROUP = "CN=physics,OU=groups";
         expect(replies[1].text).toContain(directUrl("https", "/retry"));
     });
 
+    test("an issuer whose certificate is not trusted is not reported as silent", async () => {
+        const port = await reservePort();
+        const settings = { port, issuer: issuer.url, command: ["true"], socket: join(bed.dir, "unused.sock") };
+        writeFileSync(join(bed.dir, "distrust.json"), JSON.stringify(settings));
+        bed.startLoginProxy("distrust.json");
+        const readHealth = () => send(`http://127.0.0.1:${port}/health`).catch(() => undefined);
+        await until(async () => (await readHealth()) !== undefined);
+        expect((await readHealth())?.text).toMatch(/^the certificate of the issuer .* is refused .*pages\.login\.ca/);
+    }, 60_000);
+
     test("new groups and certificates hold without a restart", async () => {
         const owner = await logIn("ada");
         await bed.install(declare({ "workloads validations physics owners": ["others"] }));
@@ -206,5 +217,16 @@ const LDAP_GROUP = "CN=physics,OU=groups";
             void (presented = serialNumber);
         await send(directUrl("https"), { ca, checkServerIdentity });
         expect(presented).toBe(new X509Certificate(bed.read(`page-${ports.campaign}.pem`)).serialNumber);
+    }, 60_000);
+
+    test("the login proxy keeps no connection to HAProxy, which would lead to the old pages after a reload", async () => {
+        const reader = await logIn("rita");
+        expect((await reader.send(campaignUrl())).status).toBe(200);
+        const file = JSON.parse(bed.read("balance.json")) as { balancer: { pages: { list: unknown[] } } };
+        file.balancer.pages.list = [];
+        writeFileSync(join(bed.dir, "balance.json"), JSON.stringify(file));
+        expect(await bed.reloadBalancer()).toBe(true);
+        await until(() => bed.countBalancerWorkers() === 1);
+        expect((await reader.send(campaignUrl())).status).toBe(404);
     }, 60_000);
 });

@@ -1,5 +1,5 @@
 /** A site's pages behind the real HAProxy and oauth2-proxy, on loopback, with the files that the plan gives their hosts. */
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type IncomingHttpHeaders, request as requestHttp, type Server } from "node:http";
@@ -9,6 +9,7 @@ import { basename, join } from "node:path";
 import { text as readStream } from "node:stream/consumers";
 import { makeAuthority, makeCertificate } from "../../../../clients/x509/issue";
 import { renderHaproxy } from "../../../../programs/discovery/haproxy";
+import { reloadHaproxy } from "../../../../programs/discovery/haproxyMaster";
 import type { LoadBalancerFile } from "../../../../programs/discovery/settings";
 import { startPage } from "../../../../programs/pages/server";
 import { writeText } from "../../../../programs/service/files";
@@ -17,7 +18,7 @@ import { fillSecrets } from "../../../../site";
 import { listServices } from "../../../../site/plan/services";
 import { bundlePath } from "../../../support/bundles";
 import { planOf, type Tree } from "../../../unit/site/sites";
-import { spawnHaproxy } from "../discovery/realHaproxy";
+import { program as haproxy, spawnHaproxy } from "../discovery/realHaproxy";
 
 export const DOMAIN = "site.test";
 export const CLIENT_SECRET = "the-clients-secret";
@@ -123,18 +124,33 @@ export class PageBed {
         this.servers.push(await startPage({ port, host: "127.0.0.1" }, handle, { tokenFile }));
     }
 
-    public startBalancer(): void {
-        chmodSync(this.dir, 0o755);
-        mkdirSync(join(this.dir, "haproxy"));
+    private configureBalancer(): { file: string; socket: string } {
         const { balancer } = JSON.parse(this.read("balance.json")) as LoadBalancerFile;
         const paths = { file: join(this.dir, "haproxy", "haproxy.cfg"), socket: join(this.dir, "master.sock") };
         const { text } = renderHaproxy([], { ...balancer, address: "127.0.0.1" });
         writeFileSync(paths.file, text.replace(" user haproxy mode", " mode"));
-        this.programs.push(spawnHaproxy(paths));
+        return paths;
     }
 
-    public startLoginProxy(): void {
-        const args = [bundlePath("host/login"), join(this.dir, "login.json")];
+    public startBalancer(): void {
+        chmodSync(this.dir, 0o755);
+        mkdirSync(join(this.dir, "haproxy"));
+        this.programs.push(spawnHaproxy(this.configureBalancer()));
+    }
+
+    /** @returns whether HAProxy has loaded what was installed last */
+    public reloadBalancer = (): Promise<boolean> => reloadHaproxy(this.configureBalancer().socket);
+
+    /** The old ones end with their last connection. */
+    public countBalancerWorkers(): number {
+        const { pid } = this.programs.find(({ spawnfile }) => spawnfile === haproxy) ?? {};
+        return execFileSync("pgrep", ["-P", String(pid)], { encoding: "utf8" })
+            .trim()
+            .split("\n").length;
+    }
+
+    public startLoginProxy(settings = "login.json"): void {
+        const args = [bundlePath("host/login"), join(this.dir, settings)];
         this.programs.push(spawn(process.execPath, args, { stdio: "ignore" }));
     }
 
