@@ -12,7 +12,13 @@ function checkDomain({ site }: CheckInput, domain: string, report: Report): void
             value: domain,
             fix: "declare `loadBalancer`, or remove `domain`",
         });
-    for (const { name, section } of listPlacedPages(site).filter((page) => !DNS_LABEL.test(page.name)))
+    const pages = listPlacedPages(site);
+    if (pages.length === 0)
+        report.addWarning("PAGES_DOMAIN", "pages.domain", "the site has no page to serve there", {
+            value: domain,
+            fix: "declare `frontPage` (docs/front-page.md)",
+        });
+    for (const { name, section } of pages.filter((page) => !DNS_LABEL.test(page.name)))
         report.addError("PAGES_DOMAIN", formatPath(section), `${name}.${domain} cannot be the name of its page`, {
             allowed: "up to 63 lower-case letters, digits and dashes before the domain",
             fix: "give it another name, or remove `pages.domain`",

@@ -88,6 +88,16 @@ test("groups without logins are not ignored silently", () => {
     expect(warnings).toHaveLength(3);
 });
 
+test("a domain without any page is not ignored silently", () => {
+    const balanced = { marathon: { existing: { urls: ["http://10.0.0.9:8080"] } }, loadBalancer: { hosts: ["bm1"] } };
+    const listWarnings = (changes: Tree): string[] =>
+        warningsOf(changed({ ...balanced, pages: { domain: "site.test" }, ...changes }))
+            .filter(({ code }) => code === "PAGES_DOMAIN")
+            .map(({ message }) => message);
+    expect(listWarnings({})).toEqual(["the site has no page to serve there"]);
+    expect(listWarnings({ frontPage: { hosts: ["bm2"], from: ["10.0.0.0/8"] } })).toEqual([]);
+});
+
 describe("secrets in plain text", () => {
     const readPage = (path: string): string => readFileSync(join(__dirname, "../../..", path), "utf8");
 
