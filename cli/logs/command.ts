@@ -114,10 +114,9 @@ async function showOutput(reader: TaskReader, selection: Selection, request: Req
     for (const task of ended) tell(describeEnd(task));
     if (follow) await followTasks(reader, selection, logs, signal);
     logs.flush();
-    const { unread } = logs;
+    const { unread, fix } = logs;
     if (unread.length === 0 || signal.aborted) return 0;
-    const host = unread.find((task) => task.host !== "")?.host;
-    if (host !== undefined) tell(`  fix: \`pulumi-mesos why ${host}\` shows the state of the host`);
+    if (fix !== undefined) tell(`  fix: ${fix}`);
     return unread.length === logs.tasks.length ? 3 : 1;
 }
 

@@ -9,6 +9,9 @@ import { roundAmount } from "./amounts";
 import { type MesosResponse, type MesosTransport, requestMesos } from "./request";
 import { idOf, type MesosTask, parseTaskListing, type TaskAmounts, type TaskListing } from "./tasks";
 
+/** An agent knows a reader's login, but its access rules do not allow the call. */
+export class ReaderRefusedError extends UserError {}
+
 export interface AgentAddress {
     /** For messages. */
     readonly host: string;
@@ -96,9 +99,12 @@ export class AgentClient {
         return response;
     }
 
-    private nameLogin(): string {
+    private explainRefusal(subject: string, status: number): UserError {
         const { principal = OPERATOR } = this.operator ?? {};
-        return principal === OPERATOR ? "the operator's credential" : `this to the reader ${principal}`;
+        if (principal === OPERATOR)
+            return new UserError(`${subject} refuses the operator's credential (HTTP ${status})`);
+        const message = `${subject} refuses this to the reader ${principal} (HTTP ${status})`;
+        return status === 403 ? new ReaderRefusedError(message) : new UserError(message);
     }
 
     /**
@@ -113,8 +119,7 @@ export class AgentClient {
         if (status === 200) return asObject(JSON.parse(body));
         if (status === 404) return undefined;
         if (status === 503) throw new UnreachableError(`${subject} is still starting`);
-        if (status === 401 || status === 403)
-            throw new UserError(`${subject} refuses ${this.nameLogin()} (HTTP ${status})`);
+        if (status === 401 || status === 403) throw this.explainRefusal(subject, status);
         throw new UserError(`${subject} refuses ${type}: HTTP ${status} ${body.trim().slice(0, 200)}`);
     }
 

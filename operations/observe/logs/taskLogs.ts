@@ -1,5 +1,5 @@
 /** The output of a changing set of tasks. `logs`, `run --wait` and the status page read it. */
-import type { OutputStream } from "../../../clients/mesos/agent";
+import { type OutputStream, ReaderRefusedError } from "../../../clients/mesos/agent";
 import { agentRequests } from "../../../clients/mesos/agentTasks";
 import { firstLine } from "../../../common/errors";
 import type { SiteServers } from "../servers";
@@ -20,6 +20,8 @@ interface Followed {
     task: SiteTask;
     readonly outputs: readonly TaskOutput[];
     failure?: string | undefined;
+    /** The stack's reader may not open its sandbox. */
+    isForbidden?: boolean;
     /** It has ended, and its files were read after that. */
     isDone: boolean;
 }
@@ -55,6 +57,14 @@ export class TaskLogs {
         return [...this.followed.values()].filter(({ failure }) => failure !== undefined).map(({ task }) => task);
     }
 
+    /** What to do about the unread tasks. */
+    public get fix(): string | undefined {
+        if ([...this.followed.values()].some(({ failure, isForbidden }) => failure !== undefined && isForbidden))
+            return "run the task as a user in the reader's `sandboxes`, or add its user to them in the site's stack (docs/teams.md)";
+        const host = this.unread.find((task) => task.host !== "")?.host;
+        return host === undefined ? undefined : `\`pulumi-mesos why ${host}\` shows the state of the host`;
+    }
+
     /** Whether earlier lines of a task were left out. */
     public get isCut(): boolean {
         return [...this.followed.values()].some(({ outputs }) => outputs.some(({ isCut }) => isCut));
@@ -83,13 +93,15 @@ export class TaskLogs {
     }
 
     /** @returns why the output cannot be read */
-    private async tryRead({ task, outputs }: Followed): Promise<string | undefined> {
+    private async tryRead(one: Followed): Promise<string | undefined> {
+        const { task, outputs } = one;
         if (outputs.length === 0) return "its agent is no longer registered";
         try {
             for (const output of outputs)
                 if (!(await output.readNew(task, this.options.signal))) return explainMissing(task);
             return undefined;
         } catch (error) {
+            one.isForbidden = error instanceof ReaderRefusedError;
             return firstLine(error);
         }
     }
