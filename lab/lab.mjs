@@ -33,6 +33,8 @@ async function up({ bare, example = [] } = {}) {
   checkNode();
   const settings = readSettings();
   checkMachine(settings);
+  if (findSiteDir() === undefined && !isCheckout) await run(process.execPath, [join(projectDir, "cli", "pulumi-mesos.mjs"), "init"], { cwd: siteDir });
+  refuseForeignLab(settings);
   // A wrong path is refused before anything is installed.
   readSchedulerFiles();
   await ensurePackages([...outerPackages, ...mesosBuildPackages, ...venvPackages()]);
@@ -45,7 +47,6 @@ async function up({ bare, example = [] } = {}) {
   ]);
   const { chooseBackend, preparePulumi } = await loadEngineRunner();
   const prepared = await preparePulumi({ cwd: siteDir, needed: [] });
-  if (findSiteDir() === undefined && !isCheckout) await run(process.execPath, [join(projectDir, "cli", "pulumi-mesos.mjs"), "init"], { cwd: siteDir });
   claimLab(settings);
   const site = openSite(settings);
   site.write({ bare, example });
@@ -87,12 +88,17 @@ async function awaitAll(steps) {
 const projectName = () => /^name: *(\S+)/m.exec(readFileSync(join(siteDir, "Pulumi.yaml"), "utf8"))?.[1];
 
 /** Refuses the lab of another project: its hosts have the secrets of that project. */
-function claimLab({ dir }) {
+function refuseForeignLab({ dir }) {
   const file = join(dir, "project.json");
   const owner = existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : { name: projectName() };
   if (owner.name !== projectName())
     throw new Failure(`the lab belongs to the project ${owner.name} in ${owner.folder}: use it there, or remove it with "pulumi-mesos lab down"`);
-  writeFileSync(file, JSON.stringify({ name: owner.name, folder: siteDir }));
+}
+
+function claimLab(settings) {
+  // Another project may have claimed it while the hosts started.
+  refuseForeignLab(settings);
+  writeFileSync(join(settings.dir, "project.json"), JSON.stringify({ name: projectName(), folder: siteDir }));
 }
 
 const loadSiteCode = () => createRequire(import.meta.url)("../bin/labSite.js");

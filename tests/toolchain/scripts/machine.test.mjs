@@ -1,7 +1,7 @@
 // Where the lab cannot run, it says so before it installs or creates anything.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -36,4 +36,16 @@ for (const [title, confinement, pattern, lab] of [
 
 test("the lab refuses this machine", { skip: reason === undefined && "it can run here" }, () => {
     assert.match(refuse([]), /the lab (needs|cannot)/);
+});
+
+test("the lab of another project is refused before a host starts", { skip: reason }, (context) => {
+    const lab = mkdtempSync("/var/lib/pulumi-mesos-machine-");
+    context.after(() => rmSync(lab, { recursive: true }));
+    writeFileSync(join(lab, "project.json"), JSON.stringify({ name: "another", folder: "/elsewhere" }));
+    // If the refusal comes too late, this path ends the run before it builds anything.
+    const env = { ...process.env, PULUMI_MESOS_LAB: lab, PULUMI_MESOS_LAB_MARATHON: join(lab, "missing.deb") };
+    const options = { cwd: projectDir, env, encoding: "utf8" };
+    const { status, stderr } = spawnSync(process.execPath, [join(projectDir, "lab", "lab.mjs"), "up"], options);
+    assert.match(stderr, /belongs to the project another in \/elsewhere/);
+    assert.deepEqual({ status, files: readdirSync(lab) }, { status: 1, files: ["project.json"] });
 });
