@@ -88,7 +88,8 @@ export async function expectUnnoticed(servedVersion: string, work: () => Promise
     }
     for (const { attempts, failures, endedStreams } of all) {
         tell(`${failures.length} of ${attempts} failed, ${endedStreams.length} streams ended`);
-        expect({ failures, endedStreams }).toEqual({ failures: [], endedStreams: [] });
+        expect(failures).toEqual([]);
+        expect(endedStreams).toEqual([]);
     }
 }
 
