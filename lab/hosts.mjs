@@ -221,6 +221,8 @@ export async function down({ disks = false, all = false, settings = readSettings
       }
       if (disks || all) {
         for (const path of [settings.hosts, settings.knownHosts, settings.sshConfig]) rmSync(path, { recursive: true, force: true });
+        // A project's claim protects the secrets on these disks.
+        rmSync(join(settings.dir, "project.json"), { force: true });
         unregisterLab(settings);
       }
       if (all) {

@@ -143,7 +143,6 @@ async function down({ all }) {
   const settings = readSettings();
   if (all) refuseShared(settings);
   await hostsDown({ disks: true, all, settings });
-  rmSync(join(settings.dir, "project.json"), { force: true });
   // Without an engine there is no stack, so none is built for this.
   if (await hasEngine()) {
     const { preparePulumi } = await loadEngineRunner();

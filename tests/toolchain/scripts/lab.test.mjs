@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, get } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { upgradeCommand } from "../../../lab/hosts.mjs";
+import { down, upgradeCommand } from "../../../lab/hosts.mjs";
 import { linkOf } from "../../../lab/hosts/inventory.mjs";
 import { checkHostOptions } from "../../../lab/hosts/make.mjs";
 import { ensureServer, serverPid } from "../../../lab/hosts/network.mjs";
@@ -201,4 +201,20 @@ test("options of a host that do not fit together are refused with their fix", ()
     assert.throws(() => checkHostOptions({ ownKernel: true, dataDisk: "big" }), /--data-disk big: must be a size/);
     assert.throws(() => checkHostOptions({ ownKernel: true, disk: "300M" }), /at least 1G/);
     assert.throws(() => checkHostOptions({ ownKernel: true, os: "el9" }), /runs Debian 12/);
+});
+
+test("a lab belongs to its project only while it has disks", { skip: process.getuid() !== 0 }, async (t) => {
+    const dir = mkdtempSync(join(tmpdir(), "lab-claim-"));
+    t.after(() => rmSync(dir, { recursive: true }));
+    const settings = readSettings({
+        PULUMI_MESOS_LAB: dir,
+        PULUMI_MESOS_LAB_NET: "192.0.2",
+        PULUMI_MESOS_LAB_BRIDGE: `br-no${process.pid}`,
+    });
+    const claim = join(dir, "project.json");
+    writeFileSync(claim, "{}");
+    await down({ settings, log: () => {} });
+    assert.ok(existsSync(claim));
+    await down({ disks: true, settings, log: () => {} });
+    assert.ok(!existsSync(claim));
 });
