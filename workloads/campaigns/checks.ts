@@ -6,6 +6,7 @@ import type { CheckInput, Report } from "../../site/checks/report";
 import { formatPath } from "../../site/fieldPath";
 import type { SiteConfig } from "../../site/schema";
 import { configFaults, projectPattern, sizeFor } from "../workQueue/program/settings";
+import { describeTaskSize } from "../workQueue/program/sizes";
 import { describeWorkerEnvironment } from "../workQueue/program/workerEnvironment";
 import { checkCommand } from "./commandChecks";
 import {
@@ -79,12 +80,19 @@ function checkCampaign({ kind, name, config }: DeclaredCampaign, site: SiteConfi
         if (sizeFor(resources, sizes) === undefined)
             report.addError("CAMPAIGN_SIZE", field, "no size of workers is large enough for such a task", {
                 value: resources,
-                allowed: `what fits into ${sizes.map((size) => size.name).join(" or ")}`,
-                fix: "add a size to workloads.workQueue.sizes",
+                allowed: `what fits into ${sizes.map((size) => `${size.name} (${describeTaskSize(size)})`).join(" or ")}`,
+                fix: "declare smaller `resources`, or add a size to workloads.workQueue.sizes",
             });
 }
 
-/** Two productions with a common seed would generate the same events. */
+/** The first seed after one of these ranges from which `count` seeds are free. @param ranges in ascending order */
+function findFreeSeed(ranges: readonly (readonly [first: number, last: number])[], count: number): number {
+    let seed = ranges[0]?.[0] ?? 1;
+    for (const [first, last] of ranges) if (first < seed + count) seed = Math.max(seed, last + 1);
+    return seed;
+}
+
+/** Two productions with a common seed would generate the same events. Without the state, either may be the deployed one. */
 function checkSeeds({ workloads: { productions } }: SiteConfig, report: Report): void {
     const ranges = Object.entries(productions)
         .map(([name, production]) => ({ name, seeds: seedsOf(production) }))
@@ -93,11 +101,18 @@ function checkSeeds({ workloads: { productions } }: SiteConfig, report: Report):
         const next = ranges[index + 1];
         if (next === undefined || next.seeds[0] > last) return;
         const [nextFirst, nextLast] = next.seeds;
+        const free = findFreeSeed(
+            ranges.map(({ seeds }) => seeds),
+            Math.max(last - first, nextLast - nextFirst) + 1,
+        );
         report.addError(
             "SEEDS_OVERLAP",
             formatPath(["workloads", "productions", next.name, "seed"]),
             `${name} also uses the seeds ${nextFirst} to ${Math.min(last, nextLast)} (of ${first} to ${last}), so both would generate the same events`,
-            { value: nextFirst, fix: `start at ${last + 1} or later` },
+            {
+                value: nextFirst,
+                fix: `give the newer of ${name} and ${next.name} \`seed: ${free}\`; a deployed production starts anew when its seed changes`,
+            },
         );
     });
 }

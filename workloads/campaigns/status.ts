@@ -48,7 +48,10 @@ function findFix(status: JsonObject, { kind, name, member }: CampaignPlan): stri
     if (status["offersNewRun"] === true && listTroubles(status).some((text) => text.includes("--new-run")))
         return `\`${run} --new-run\` starts a run with the present files, inputs and workers`;
     if (differs || state === "passed") return undefined;
-    if (state === "failed" || asNumber(tasks["failed"]) > 0) return `remove the cause, then retry with \`${run}\``;
+    const isPausedByFailures =
+        state === "paused" && objectsIn(status["failures"]).length > 0 && listTroubles(status).length > 0;
+    if (state === "failed" || isPausedByFailures || asNumber(tasks["failed"]) > 0)
+        return `remove the cause, then retry with \`${run}\`; if you edit its files or settings, run \`pulumi-mesos up\` instead`;
     if (state === "paused" || state === "cancelled") return `\`${run}\` resumes it`;
     if (listTroubles(status).length === 0) return undefined;
     if (state !== "running") return `\`pulumi-mesos logs ${member.host} ${resourcePrefix(member)}\` shows its log`;

@@ -146,7 +146,9 @@ function listConcerns({ shortfall, losses, indirectHosts }: Progress, { dir, sta
 export function listWarnings(progress: Progress, campaign: Campaign): string[] {
     const { work } = campaign;
     const { avoided, twins, moved, undeclared, stages, failures, areFailuresTolerated } = progress;
-    const warnings = avoided.map(({ host, reason }) => `${host} is avoided: ${reason}`);
+    // A run that has failed everywhere says nothing against the host that got its first tasks.
+    const hasFailedEverywhere = progress.summary?.tasks.done === 0;
+    const warnings = hasFailedEverywhere ? [] : avoided.map(({ host, reason }) => `${host} is avoided: ${reason}`);
     if (progress.summary === undefined) warnings.push(...listConcerns(progress, campaign));
     if (progress.lacksTls)
         warnings.push(

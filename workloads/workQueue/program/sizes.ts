@@ -46,5 +46,5 @@ export function sizeFor(task: TaskSize, sizes: readonly Size[]): Size | undefine
 /** `4 cores, 2048 MiB memory` */
 export const describeTaskSize = (task: TaskSize): string =>
     NAMES.filter((name) => (task[name] ?? 0) > 0)
-        .map((name) => `${task[name]} ${DIMENSIONS[name]}`)
+        .map((name) => `${task[name]} ${task[name] === 1 ? DIMENSIONS[name].replace(/s$/, "") : DIMENSIONS[name]}`)
         .join(", ") || "no resources declared";

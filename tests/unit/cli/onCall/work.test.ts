@@ -112,6 +112,9 @@ describe("the work of the examples", () => {
         [{ state: "checking", troubles: ["the proxy has expired"] }, "failing", "shows its log"],
         [{ state: "checking", troubles: ["/release does not exist"], isWaiting: true }, "busy", "shows its log"],
         [{ state: "paused" }, "busy", "resumes it"],
+        // A retry would use the deployed script, not the corrected one.
+        [{ state: "failed", tasks: { failed: 8 } }, "failing", "run `pulumi-mesos up` instead"],
+        [{ state: "paused", failures: [{}], troubles: ["all tasks fail"] }, "failing", "run `pulumi-mesos up`"],
         [{ state: "passed", tasks: { failed: 1 }, warnings: ["tolerated"] }, "ok", undefined],
         [{ state: "failed", summary: { verdict: "differs" } }, "failing", undefined],
     ])("a campaign that reports %j is %s", (status, expected, fix) => {

@@ -224,8 +224,30 @@ test("refuses two productions with common seeds, and suggests a start", () => {
         changed({ "workloads productions more": { ...other, seed, port: 9125, statusPort: 9182 } }, example());
     expect(faultsOf(both(10_001))).toEqual([]);
     expect(faultsOf(both(10_000))).toMatchObject([
-        { code: "SEEDS_OVERLAP", path: "workloads.productions.more.seed", fix: "start at 10001 or later" },
+        {
+            code: "SEEDS_OVERLAP",
+            path: "workloads.productions.more.seed",
+            fix: "give the newer of pilot and more `seed: 20000`; a deployed production starts anew when its seed changes",
+        },
     ]);
+});
+
+test.each(["a", "b"])("the suggested seed is free if %s takes it, also beside a third production", (name) => {
+    const { pilot } = (example()["workloads"] as { productions: { pilot: object } }).productions;
+    const all = {
+        a: { ...pilot, seed: 1, jobs: 10 },
+        b: { ...pilot, seed: 1, jobs: 100 },
+        c: { ...pilot, seed: 150, jobs: 10 },
+    };
+    const check = (changes: Tree) => {
+        const productions = Object.fromEntries(
+            Object.entries(all).map(([key, one]) => [key, { ...one, port: undefined, statusPort: undefined }]),
+        );
+        return faultsOf(changed(changes, changed({ "workloads productions": productions }, example())));
+    };
+    const seed = Number(/`seed: (\d+)`/.exec(check({})[0]?.fix ?? "")?.[1]);
+    expect(seed).toBe(160);
+    expect(check({ [`workloads productions ${name} seed`]: seed })).toEqual([]);
 });
 
 describe("the port after the catalog's", () => {
