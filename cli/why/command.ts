@@ -1,5 +1,7 @@
 /** `pulumi-mesos why`: why something does not run. */
 import { exitStatusOf, formatAnswer } from "../../operations/diagnose/answer";
+import { addFieldPlaces } from "../../operations/diagnose/fieldPlaces";
+import { addFormerServices } from "../../operations/diagnose/formerServices";
 import { addMachineStates, listSuspectHosts } from "../../operations/diagnose/machines";
 import { addPoolTroubles } from "../../operations/diagnose/pools";
 import { answerQuestion } from "../../operations/diagnose/question";
@@ -23,7 +25,8 @@ export async function showAnswer(query: string, { kind, json, ...options }: WhyO
         const readState = async () => (await site.state.exportState())?.resources ?? [];
         const states = await readMachineStates(site.plan, listSuspectHosts(found, servers), readState);
         const readPools = () => readAutoscalerStatus(site.plan, () => Promise.resolve(new Set()));
-        return addPoolTroubles(addMachineStates(found, states), site.plan, readPools);
+        const known = await addFormerServices(addMachineStates(found, states), site, servers.access.ssh);
+        return addPoolTroubles(addFieldPlaces(known, site.location), site.plan, readPools);
     });
     // If Marathon or Metronome could not be read, the answer says so where it matters.
     const mastersFailure = servers.failures.get("Mesos");

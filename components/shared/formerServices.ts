@@ -17,8 +17,12 @@ import { hasEngine } from "./ownState";
 const ABANDONED_MS = 30 * 86_400_000;
 
 async function describePending(services: readonly FormerService[], cluster: string): Promise<void> {
+    // A preview does not ask the host, which may be back.
+    const outlook = pulumi.runtime.isDryRun()
+        ? "is pending; up carries it out if the host answers"
+        : "stays pending until an up reaches the host";
     for (const [host, own] of groupBy(services, (service) => service.host)) {
-        const message = `${host}: the removal of ${formatNames(own.map(({ name }) => name))} stays pending until an up reaches the host`;
+        const message = `${host}: the removal of ${formatNames(own.map(({ name }) => name))} ${outlook}`;
         await pulumi.log.warn(`${message}\n  if it will not return: ${adviseForgetting(cluster, host)}`);
         await pulumi.log.debug(encodeFact({ kind: "pending" }, message));
     }

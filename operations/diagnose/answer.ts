@@ -9,6 +9,8 @@ export interface Reason {
     readonly evidence?: readonly string[];
     /** What would help. @default - nothing has to be done */
     readonly fix?: string;
+    /** The field of the site's declaration that the fix changes. @default - none */
+    readonly field?: string;
 }
 
 export interface Answer {

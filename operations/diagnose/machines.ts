@@ -3,7 +3,7 @@ import { adviseMachine, describeMachine, isRunning, type MachineStates } from ".
 import type { SiteServers } from "../observe/servers";
 import type { Answer } from "./answer";
 
-const isAboutHost = ({ kind }: Answer): boolean => kind === "host" || kind === "agent";
+export const isAboutHost = ({ kind }: Answer): boolean => kind === "host" || kind === "agent";
 
 /** The hosts whose machines may explain the answer: the one in question, and the site's servers if some cannot be read. */
 export function listSuspectHosts(

@@ -15,6 +15,11 @@ function adviseMove({ host, kind, path, data }: SoleHost): string {
         : `${edit}; it continues from its last snapshot`;
 }
 
+function explainSoleHost(sole: SoleHost): Reason {
+    const reason = { code: "stopped", text: `${sole.section} has stopped with it.`, fix: adviseMove(sole) };
+    return sole.kind === "quorum" ? reason : { ...reason, field: sole.path };
+}
+
 function explainItem({ access: { site } }: SiteServers, host: string, item: WorkItem): Reason {
     const { kind, name, text, causes: [cause] = [] } = item;
     const saved = listDataSets(site).find(({ source }) => source.kind === "volumes" && source.app === name)?.name;
@@ -38,9 +43,6 @@ export async function addStoppedWork(servers: SiteServers, answer: Answer): Prom
         ({ name, lostOn = [] }) =>
             (lostOn.includes(host) || (isLost && lostOn.includes(""))) && !sole.some(({ data }) => data?.app === name),
     );
-    const reasons = [
-        ...sole.map((one) => ({ code: "stopped", text: `${one.section} has stopped with it.`, fix: adviseMove(one) })),
-        ...items.map((item) => explainItem(servers, host, item)),
-    ];
+    const reasons = [...sole.map(explainSoleHost), ...items.map((item) => explainItem(servers, host, item))];
     return { ...answer, reasons: [...answer.reasons, ...reasons] };
 }

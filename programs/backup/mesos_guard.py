@@ -32,7 +32,8 @@ def explain(settings: Json) -> str:
     name, host = settings["name"], settings["host"]
     return (
         f"{settings['path']} has been restored on another host, so its service stays stopped here; "
-        f"to continue on {host}, run restore --data {name} --replace {name}@{host}"
+        "if the work has moved, run up to remove the service; "
+        f"to continue on {host} instead, run restore --data {name} --replace {name}@{host}"
     )
 
 

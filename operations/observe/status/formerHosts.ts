@@ -34,9 +34,15 @@ async function readHost(ssh: Ssh, all: readonly [FormerService, ...FormerService
     return describe(remaining, true);
 }
 
-export async function readFormerHosts(resources: readonly RecordedResource[], ssh: Ssh): Promise<FormerHost[]> {
+/** @param host the only one to ask. @default - all */
+export async function readFormerHosts(
+    resources: readonly RecordedResource[],
+    ssh: Ssh,
+    host?: string,
+): Promise<FormerHost[]> {
     const limit = new ConcurrencyLimit(MAX_CONNECTIONS);
-    const hosts = groupBy(readFormerServices(resources), ({ connection }) => connection.address).values();
+    const wanted = readFormerServices(resources).filter((service) => host === undefined || service.host === host);
+    const hosts = groupBy(wanted, ({ connection }) => connection.address).values();
     return (await Promise.all(Array.from(hosts, (services) => limit.run(() => readHost(ssh, services))))).flat();
 }
 

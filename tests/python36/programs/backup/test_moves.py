@@ -64,12 +64,13 @@ class TestGuard:
         monkeypatch.setattr(mesos_guard, "signal", types.SimpleNamespace(signal=lambda *_: 0, alarm=int, SIGALRM=0))
         monkeypatch.setattr(time, "sleep", lambda _: None)
 
-    def test_a_service_starts_until_its_data_is_restored_elsewhere(self) -> None:
+    def test_a_service_starts_until_its_data_is_restored_elsewhere(self, capsys: Any) -> None:
         mesos_guard.main("pilot.service", ".")
         Claims({**self.settings, "host": "b"}).publish("b", {"generation": 9, "formerHost": "a"})
         mesos_guard.main("other.service", ".")
         with pytest.raises(SystemExit, match="1"):
             mesos_guard.main("pilot.service", ".")
+        assert "if the work has moved, run up" in capsys.readouterr().out
 
     def test_a_store_that_is_down_stops_nothing(self, monkeypatch: pytest.MonkeyPatch) -> None:
         asked: List[bool] = []
