@@ -21,13 +21,20 @@ export interface RunningJob {
     readonly isOfCampaign?: boolean;
 }
 
-/** Follows one manager's jobs. A job that was running, and then waits or has started again, has lost its work. */
+const idOf = (task: JsonObject): number => asNumber(task["taskid"] ?? task["task_id"]);
+
+/**
+ * Follows one manager's jobs. A job that was running, and then waits or has started again, has lost its work. A campaign submits such a
+ * job as a new task, whose tag has the lost seconds.
+ */
 export class JobLedger {
     /** Undefined until the manager has listed them. */
     public running: readonly RunningJob[] | undefined;
     public lostCoreSec = 0;
     private listedMs = 0;
     private byId = new Map<number, RunningJob>();
+    /** Ids of the tasks whose tags are counted. */
+    private repeats: ReadonlySet<number> = new Set();
 
     public constructor(private readonly sizes: readonly Size[] = []) {}
 
@@ -37,18 +44,33 @@ export class JobLedger {
         return size === undefined ? (task.cores ?? 1) : size.cpus / tasksPerWorker(task, size);
     }
 
+    /** Those in the first list may have been counted by the framework's former leader. */
+    private countRepeats(tasks: readonly JsonObject[]): void {
+        const repeats = new Set<number>();
+        for (const task of tasks) {
+            const [, lostSec] = / lost=(\d+)/.exec(asString(task["tag"])) ?? [];
+            if (lostSec === undefined) continue;
+            repeats.add(idOf(task));
+            if (this.running !== undefined && !this.repeats.has(idOf(task)))
+                this.lostCoreSec += this.countCpus(task) * Number(lostSec);
+        }
+        this.repeats = repeats;
+    }
+
     /** @param answer to `task_status`, of Work Queue or TaskVine */
     public update(answer: unknown, nowMs: number): void {
+        const tasks = objectsIn(answer);
+        this.countRepeats(tasks);
         const before = this.byId;
         this.byId = new Map();
-        for (const task of objectsIn(answer)) {
-            const id = asNumber(task["taskid"] ?? task["task_id"]);
+        for (const task of tasks) {
+            const id = idOf(task);
             const host = asString(task["host"]).toLowerCase();
             const attempt = asNumber(task["time_when_commit_start"]);
             if (isWithdrawn(task)) continue;
             const earlier = before.get(id);
             const isRepeated = host === "" ? isWaiting(task) : attempt !== earlier?.attempt;
-            if (earlier !== undefined && isRepeated) this.lostCoreSec += sumCoreSec([earlier], this.listedMs);
+            if (earlier?.isOfCampaign === false && isRepeated) this.lostCoreSec += sumCoreSec([earlier], this.listedMs);
             if (host === "" || attempt === 0) continue;
             this.byId.set(id, {
                 host,

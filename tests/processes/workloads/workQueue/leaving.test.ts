@@ -50,6 +50,31 @@ for (const installation of installations) {
         },
         installation,
     );
+
+    campaignTest(
+        `${installation}: the time of a job that loses its worker counts as lost, once`,
+        async (bed) => {
+            await bed.start(production(1, waitFor("go")));
+            await bed.until(({ state }) => state === "running");
+            const [ledger, nextLeaders] = [new JobLedger(), new JobLedger()];
+            const beganMs = Date.now();
+            bed.addWorker();
+            await until(() => listStarts(bed) === "1", PATIENCE_MS);
+            await sleep(3000);
+            await listJobs(bed, ledger);
+            await bed.killWorker("a");
+            bed.addWorker();
+            await until(() => listStarts(bed) === "11", PATIENCE_MS);
+            const mostSec = (Date.now() - beganMs) / 1000;
+            await listJobs(bed, ledger);
+            const { lostCoreSec } = ledger;
+            expect(lostCoreSec).toBeGreaterThanOrEqual(3);
+            expect(lostCoreSec).toBeLessThan(mostSec + 1);
+            for (const one of [ledger, nextLeaders, nextLeaders]) await listJobs(bed, one);
+            expect([ledger.lostCoreSec, nextLeaders.lostCoreSec]).toEqual([lostCoreSec, 0]);
+        },
+        installation,
+    );
 }
 
 campaignTest("a job that is evicted again and again does not fail", async (bed) => {

@@ -116,6 +116,7 @@ class Engine:
         self.running: Dict[int, Place] = {}
         self._blocked: Set[str] = set()
         self.names = HostNames(settings.get("hostNamesFile"))
+        self._lost_sec: Dict[int, float] = {}
         # Of all hosts that have run a task.
         self.addresses: Dict[str, str] = {}
         self.lacks_tls = "tls" in settings and not admission.can_encrypt()
@@ -176,7 +177,9 @@ class Engine:
             self._open()
         task = library.Task("exec sh _task.sh")
         task.key = key
-        task.specify_tag(str(key))
+        # The framework cannot see that this task repeats an earlier one, so it takes the lost time from the tag.
+        task.label = f"{key} lost={self._lost_sec.pop(key):.0f}" if key in self._lost_sec else str(key)
+        task.specify_tag(task.label)
         task.specify_category(f"campaign:{order.category}")
         # Of tasks with the same priority, Debian 12's library would start the newest first.
         task.specify_priority(rank * 10**10 - next(self._turns))
@@ -214,7 +217,7 @@ class Engine:
         if self._queue is None:
             return
         for key, count in left_by_key.items():
-            self._tasks[key].specify_tag(f"{key} left={count}")
+            self._tasks[key].specify_tag(f"{self._tasks[key].label} left={count}")
         self._queue.specify_num_tasks_left(left)
 
     def withdraw(self, key: int) -> None:
@@ -290,6 +293,7 @@ class Engine:
                 self.cancel(key)
             started[key] = started[key]._replace(host="")
             ended[key] = describe_loss(started[key])
+        self._lost_sec.update((key, outcome.sec) for key, outcome in ended.items() if outcome.is_lost)
         return Turn(started, ended, is_quiet=task is None)
 
 
