@@ -128,9 +128,10 @@ test("the dead host returns, computes nothing, is named, and is cleaned by the n
     await waitForJobs(THIRD, (await readResults(THIRD)).length + 20);
     expect([await isActive(SECOND), await readResults(SECOND)]).toEqual([false, left]);
     expect(await upAtOnce()).toContain(`${SECOND} has returned: `);
+    // As an agent, it keeps the password for the production's workers.
     expect(
         await on(SECOND, `find /etc ! -type d -path '*production-pilot*'; systemctl -qa list-units '${UNIT}*'`),
-    ).toBe("");
+    ).toBe("/etc/mesos-workers/production-pilot.password\n");
     await up("--expect-no-changes");
     expect((await tryVerb("status")).text).not.toContain("has returned");
 });
