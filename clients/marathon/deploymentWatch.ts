@@ -198,6 +198,8 @@ export class DeploymentWatch {
                 }
                 const verdict = status && (await serving?.judge(status, isComplete));
                 const outcome = status && concludeServing(verdict, status, isComplete, isLate);
+                // The display keeps a resource's last message.
+                if (outcome?.kind === "done" && hasAnnounced) target.log("the load balancers serve it");
                 if (outcome !== undefined) return outcome;
                 if (isComplete && !hasAnnounced) target.log("waits for the load balancers");
                 hasAnnounced ||= isComplete;
