@@ -76,7 +76,9 @@ export function createUpDisplay(location: StackLocation): UpDisplay {
         },
         showReport: async (events) => printWhole(await readReport(events, location)),
         async showEnd(end) {
-            process.stdout.write(`\n${end.changes === "" ? "No resource has changed.\n" : wrapLines(end.changes ?? "")}`);
+            process.stdout.write(
+                `\n${end.changes === "" ? "No resource has changed.\n" : wrapLines(end.changes ?? "")}`,
+            );
             process.stdout.write(
                 end.hasSucceeded
                     ? `${await describePages(location)}Next: ${formatCommand("status", location.stack)}\n`

@@ -1,6 +1,6 @@
 // Runs the suites of a tier in several labs at once. A suite on hosts mostly waits, so one lab leaves the processors idle.
 import { mkdirSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { cacheDir } from "../../toolchain/places.mjs";
 import { say, tail } from "../../toolchain/steps.mjs";
 import { joinOutcomes, outcome, withVariables } from "./suites.mjs";
@@ -22,7 +22,7 @@ const nameOf = (suite) => basename(suite).replace(/\.test\.\w+$/, "");
 /** @param {Part} part @param {Run} run @param {string} suite */
 async function runLogged(part, run, suite) {
     const logFile = join(cacheDir(), "logs", `${suite.replaceAll("/", "-")}.log`);
-    mkdirSync(join(cacheDir(), "logs"), { recursive: true });
+    mkdirSync(dirname(logFile), { recursive: true });
     const began = Date.now();
     say(`${suite} … its log: ${logFile}`);
     const ended = await part.start((command, args, options) => run(command, args, { ...options, logFile }), [suite]);
@@ -43,19 +43,18 @@ export function inLanes(part, { count, around, slow = [], large = [] }) {
     const rank = (suite) => (first.includes(nameOf(suite)) ? first.indexOf(nameOf(suite)) : first.length);
     const start = async (run, suites) => {
         const waiting = (suites ?? (await part.list())).toSorted((a, b) => rank(a) - rank(b));
-        const take = (lane) => {
-            const index = waiting.findIndex((suite) => lane === 0 || !large.includes(nameOf(suite)));
-            return index < 0 ? undefined : waiting.splice(index, 1)[0];
-        };
+        const findNext = (lane) => waiting.findIndex((suite) => lane === 0 || !large.includes(nameOf(suite)));
         const work = async (lane, variables) => {
             const outcomes = [];
-            for (let suite = take(lane); suite !== undefined; suite = take(lane))
+            while (findNext(lane) >= 0) {
+                const [suite] = waiting.splice(findNext(lane), 1);
                 outcomes.push(await runLogged(part, withVariables(run, variables), suite));
+            }
             return joinOutcomes(outcomes);
         };
         const lanes = [];
         // One set-up at a time: each needs every core, and the first one builds what the labs share.
-        for (let lane = 0; lane < count && waiting.length > 0; lane++) {
+        for (let lane = 0; lane < count && findNext(lane) >= 0; lane++) {
             await new Promise((markSetUp) => {
                 const startWork = (variables) => {
                     markSetUp();

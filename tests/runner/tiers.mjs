@@ -319,7 +319,7 @@ export const tiers = {
                 count: LANES,
                 around: onFreshLab,
                 large: ["modelLosses", "modelSite", "modelAccess"],
-                slow: [],
+                slow: ["badDays", "hostLosses", "lostMasters", "lostState", "availability", "servers", "lostData"],
             }),
         ],
         around: async (run, work) => {

@@ -12,6 +12,7 @@ import { readSettings } from "../../../lab/settings.mjs";
 import { findBackend } from "../../../toolchain/engine.mjs";
 import { projectDir } from "../../../toolchain/places.mjs";
 import { chooseTiers, readCommandLine } from "../../runner/commandLine.mjs";
+import { inLanes } from "../../runner/lanes.mjs";
 import { runTiers } from "../../runner/main.mjs";
 import { identifyCode, takeShare } from "../../runner/parts.mjs";
 import { describeGaps, describeResults } from "../../runner/report.mjs";
@@ -65,6 +66,43 @@ test("a resumed run repeats only what has not passed, and skipped tests are name
     assert.match(await run("one"), /skipped tests:\n.*good.test.js: needs a tool\nfailed:\n.*bad.test.js/);
     assert.match(await run("one"), /^failed:\n.*bad.test.js/);
     assert.match(await run("another"), /good.test.js/);
+});
+
+/** Each suite is a program that prints its lane, and fails if it is called "bad". */
+async function runInLanes(suites, lanes) {
+    const part = {
+        list: async () => suites,
+        start: async (run, [suite]) => {
+            const isPassed = await run("sh", ["-c", 'sleep 0.1; echo "$LANE"; test "$0" != bad', suite]);
+            return outcome({ failed: isPassed ? [] : [suite] });
+        },
+    };
+    const around = (_run, work, lane) => work({ LANE: String(lane) });
+    const [result] = await runTiers({ long: { what: "lanes", parts: [inLanes(part, { around, ...lanes })] } });
+    const readLane = (suite) => readFileSync(join(dir, "cache", "logs", `${suite}.log`), "utf8").trim();
+    return { failed: result.outcome.failed, lanes: suites.map(readLane) };
+}
+
+test("suites are spread over the lanes, the slow ones first, and large ones stay in one lane", async () => {
+    const large = ["huge", "vast"];
+    const { failed, lanes } = await runInLanes(["bad", "slow", ...large], { count: 3, slow: ["slow"], large });
+    assert.deepEqual(failed, ["bad"]);
+    assert.deepEqual(lanes, ["2", "1", "0", "0"]);
+});
+
+test("a lane without a lab fails the tier, and the others run its suites", async () => {
+    const around = (_run, work, lane) => (lane === 0 ? Promise.reject(new Error("no room")) : work({ LANE: "1" }));
+    assert.deepEqual(await runInLanes(["one", "two"], { count: 2, around }), {
+        failed: ["the lab of lane 1"],
+        lanes: ["1", "1"],
+    });
+});
+
+test("each lane has a lab of its own", () => {
+    const labs = [0, 1, 2].map((lane) => locateTestLab({}, lane));
+    assert.equal(new Set(labs.map(({ workingCopy }) => workingCopy)).size, 3);
+    for (const name of ["PULUMI_MESOS_LAB", "PULUMI_MESOS_LAB_NET", "PULUMI_MESOS_LAB_BRIDGE", "PULUMI_MESOS_STATE"])
+        assert.equal(new Set(labs.map(({ variables }) => variables[name])).size, 3, name);
 });
 
 /** The tiers that the test commands of a script run. */
