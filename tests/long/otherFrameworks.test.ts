@@ -52,7 +52,7 @@ test("one up installs the recipes, and status shows the relays", async () => {
     await deploy();
     expect(await preview()).toMatch(/Resources:\n\s+\d+ unchanged\n/);
     const { stdout } = await tryVerb("status");
-    expect(stdout.match(/relay serving/g)).toHaveLength(3);
+    expect(stdout.match(/(2 × )?relay serving/g)).toEqual(["2 × relay serving", "relay serving"]);
 }, 1_200_000);
 
 test("Spark finishes the manual's job while the production goes on", async () => {
