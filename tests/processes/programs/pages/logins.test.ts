@@ -7,7 +7,7 @@ import type { RequestHandler } from "../../../../programs/service/httpServer";
 import { describeSender } from "../../../../programs/service/parameters";
 import { isOwner, say } from "../../../../programs/service/token";
 import { Issuer } from "../../../support/issuer";
-import { reservePort } from "../../../support/ports";
+import { isListening, reservePort } from "../../../support/ports";
 import { releaseSite } from "../../../support/releaseSite";
 import { countRuns } from "../../../support/searches";
 import { until } from "../../../support/until";
@@ -86,6 +86,7 @@ const LDAP_GROUP = "CN=physics,OU=groups";
         for (const port of [ports.campaign, ports.store, ports.delivery]) await bed.servePage(port, answer);
         bed.startBalancer();
         bed.startLoginProxy();
+        await until(() => isListening(ports.https));
     }, 60_000);
 
     afterAll(async () => {
