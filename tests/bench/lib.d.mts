@@ -66,4 +66,5 @@ export function judgeAgainstRelease(
     by: "cpu" | "wall",
 ): PartResult["goals"][number];
 export function round(value: number, digits?: number): number;
+export function ratio(a: number, b: number): number;
 export function note(text: string): void;
