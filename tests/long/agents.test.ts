@@ -11,7 +11,7 @@ import {
     operatorAuth,
     operatorCall,
 } from "../e2e/support/endpoints";
-import { DIARY, diary, Framework, longestPause, tearDownFrameworks } from "../e2e/support/framework";
+import { DIARY, diary, expectUninterrupted, Framework, tearDownFrameworks } from "../e2e/support/framework";
 import { addressOf, AGENTS, invocations, lab, on, tryOn } from "../e2e/support/hosts";
 import { healthy } from "../e2e/support/site";
 import { declare, preview, pulumi, type Site, up } from "../e2e/support/stack";
@@ -23,10 +23,8 @@ const GUEST = "bm7";
 
 afterEach(tearDownFrameworks);
 
-async function expectUninterrupted(framework: Framework, task: string, host: string): Promise<void> {
-    expect((await diary(host, task, "starts")).trim().split("\n")).toHaveLength(1);
-    expect(await diary(host, task, "ended")).toBe("");
-    expect(longestPause(await diary(host, task, "beats"))).toBeLessThan(3000);
+async function expectStillRunning(framework: Framework, task: string, host: string): Promise<void> {
+    await expectUninterrupted(host, task);
     await eventually("the leading master counts the task as running", async () =>
         (await framework.runsByMaster(task, await operatorAuth())) ? true : undefined,
     );
@@ -181,7 +179,7 @@ describe("tasks during changes", () => {
         await healthy();
         expect(await agentIds()).toEqual(ids);
         await eventually("the framework is at the new leader", () => framework.masters.length > 1 || undefined);
-        await expectUninterrupted(framework, "lasting", "bm4");
+        await expectStillRunning(framework, "lasting", "bm4");
     });
 
     test("an additive change of a pool keeps agent ids and running tasks", async () => {
@@ -205,7 +203,7 @@ describe("tasks during changes", () => {
             type: "build",
             os: "el9",
         });
-        await expectUninterrupted(framework, "additive", "bm5");
+        await expectStillRunning(framework, "additive", "bm5");
     });
 
     test("any other change drains the agent: its task ends in order, and one new agent takes its place", async () => {

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { agentIds, agents, ask, leadingMaster } from "../e2e/support/endpoints";
-import { DIARY, diary, Framework, longestPause, tearDownFrameworks } from "../e2e/support/framework";
+import { DIARY, expectUninterrupted, Framework, tearDownFrameworks } from "../e2e/support/framework";
 import { History } from "../e2e/support/history";
 import { AGENTS, invocations, on, QUORUM } from "../e2e/support/hosts";
 import { LAB } from "../e2e/support/places";
@@ -15,9 +15,6 @@ import { declare, destroy, failingUp, preview, type Site, up } from "../e2e/supp
 import { resetLab } from "../e2e/support/startingPoints";
 
 afterEach(tearDownFrameworks);
-
-/** Longest time that a task may stand still: it has nothing to do with its agent's restart. */
-const STILL_MS = 3000;
 
 const pin = (version: string, change: (site: Site) => void = () => undefined): void =>
     void declare((site) => {
@@ -109,9 +106,7 @@ test("Mesos 1.11.0 to 1.10.0 and back: masters followers first, agents keep ids 
         expect(await agentIds()).toEqual(ids);
         for (const host of AGENTS) {
             expect(framework.stateOf(`lasting-${host}`)).toBe("TASK_RUNNING");
-            expect((await diary(host, `lasting-${host}`, "starts")).trim().split("\n")).toHaveLength(1);
-            expect(await diary(host, `lasting-${host}`, "ended")).toBe("");
-            expect(longestPause(await diary(host, `lasting-${host}`, "beats"))).toBeLessThan(STILL_MS);
+            await expectUninterrupted(host, `lasting-${host}`);
             expect((await on(host, "dpkg-query -W -f '${Version}' mesos")).trim()).toBe(`${version}-1~lab1`);
         }
     }

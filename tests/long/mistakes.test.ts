@@ -23,7 +23,7 @@ import {
     write,
 } from "../e2e/support/work";
 
-/** Marathon stays with what failed, as it does by default. */
+/** A failed deployment is not rolled back, so the next run has to repair it. */
 const declareWork = (change: (site: Site) => unknown = () => undefined, timeoutSec?: number): void =>
     declareServices({ timeoutSec }, (site) => {
         Object.assign(site["marathon"] as object, { onFailure: "keep" });

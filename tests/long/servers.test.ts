@@ -4,7 +4,7 @@
  */
 import { ChangingSite, CONFIRM } from "../e2e/support/changingSite";
 import { agentIds, agents, leaderBy, openSession, zookeeperMode } from "../e2e/support/endpoints";
-import { DIARY, diary, Framework, longestPause, tearDownFrameworks } from "../e2e/support/framework";
+import { DIARY, expectUninterrupted, Framework, tearDownFrameworks } from "../e2e/support/framework";
 import { addressOf, AGENTS, lab, on, powerOn, PREFIX, QUORUM, tryOn } from "../e2e/support/hosts";
 import { copyDir } from "../e2e/support/places";
 import { parentOf, processesLike } from "../e2e/support/processes";
@@ -26,7 +26,7 @@ interface Size {
     readonly quorum?: number;
 }
 
-/** The lab's site with so many of the five servers. The two new hosts are declared together with a quorum. */
+/** The lab's site with so many of the five servers. With a `quorum`, it also has the two new hosts. */
 function declareSize({ zookeeper, masters, quorum }: Size, more: Partial<Site> = {}): void {
     declare((site) => {
         (quorum === undefined ? [] : NEW).forEach((host, index) => {
@@ -52,12 +52,6 @@ async function note(server: string, text?: string): Promise<string> {
     } finally {
         await session.close();
     }
-}
-
-async function expectUninterrupted(task: string): Promise<void> {
-    expect((await diary(TASK_HOST, task, "starts")).trim().split("\n")).toHaveLength(1);
-    expect(await diary(TASK_HOST, task, "ended")).toBe("");
-    expect(longestPause(await diary(TASK_HOST, task, "beats"))).toBeLessThan(3000);
 }
 
 test("a site of one server grows to three: ZooKeeper member by member, the masters once that is confirmed", async () => {
@@ -94,7 +88,7 @@ test("a site of one server grows to three: ZooKeeper member by member, the maste
     await healthy();
     expect(await agentIds()).toEqual(ids);
     expect((await on("bm1", "ls -d /var/lib/mesos/master/replicated_log.before-*")).trim()).not.toBe("");
-    await expectUninterrupted("first");
+    await expectUninterrupted(TASK_HOST, "first");
     await framework.teardown();
 
     // The word is taken out again, and nothing is left to do.
@@ -172,7 +166,7 @@ test("three servers become five, which go on with two lost; then five become thr
     }
     expect(await agentIds()).toEqual(ids);
     expect(framework.stateOf("lasting")).toBe("TASK_RUNNING");
-    await expectUninterrupted("lasting");
+    await expectUninterrupted(TASK_HOST, "lasting");
     declare();
     await up();
     for (const host of NEW) await lab("remove", host);

@@ -12,9 +12,9 @@ import { joinOutcomes, outcome, withVariables } from "./suites.mjs";
  * @typedef {object} Lanes
  * @property {number} count
  * @property {(run: Run, work: (variables: NodeJS.ProcessEnv) => Promise<Outcome>, lane: number) => Promise<Outcome>} around sets up and
- * removes the lab of a lane; they count from 0
+ * removes the lab of a lane; lanes are numbered from 0
  * @property {string[]} [slow] names of the suites that go first, so that the lanes end at about the same time
- * @property {string[]} [large] names of the suites of which this machine has room for only one at a time; they go before all others
+ * @property {string[]} [large] names of the suites that need so much room that only one can run at a time; they go before all others
  */
 
 const nameOf = (suite) => basename(suite).replace(/\.test\.\w+$/, "");

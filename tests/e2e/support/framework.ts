@@ -173,3 +173,10 @@ export function longestPause(beats: string): number {
     ];
     return times.reduce((longest, at, index) => Math.max(longest, at - (times[index - 1] ?? at)), 0);
 }
+
+/** For a task that runs {@link DIARY}: it has started once, has not ended, and has never stood still for three seconds. */
+export async function expectUninterrupted(host: string, task: string): Promise<void> {
+    expect((await diary(host, task, "starts")).trim().split("\n")).toHaveLength(1);
+    expect(await diary(host, task, "ended")).toBe("");
+    expect(longestPause(await diary(host, task, "beats"))).toBeLessThan(3000);
+}

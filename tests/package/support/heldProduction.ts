@@ -1,4 +1,4 @@
-/** A production that stops half-way until it is let go. */
+/** A production that waits half-way until the test lets it finish. */
 import { AGENTS, on, QUORUM } from "../../e2e/support/hosts";
 import { baseSite } from "../../e2e/support/stack";
 import { eventually } from "../../e2e/support/steps";

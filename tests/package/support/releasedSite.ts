@@ -16,16 +16,16 @@ export const listProcesses = (): Promise<string[]> =>
     Promise.all(AGENTS.map((host) => on(host, "pgrep -f '^python3 (-m http.server|-c .*ThreadingHTTPServer)'")));
 
 export const describeOnHosts = canMakeHosts ? describe : describe.skip;
-export const marathon = { members: [QUORUM[0], QUORUM[1]], ...schedulerSource("marathon") };
+const marathon = { members: [QUORUM[0], QUORUM[1]], ...schedulerSource("marathon") };
 // The releases need /leader.
-export const metronome = {
+const metronome = {
     members: [QUORUM[2]],
     ...schedulerSource("metronome"),
     javaOptions: [],
     principal: "marathon",
 };
 
-export function declareSite(site: string, sections: object): void {
+function declareSite(site: string, sections: object): void {
     const quotas = { services: { limits: { cpus: 2 } } };
     const declaration = { ...baseSite(), marathon, metronome, apps: ["work"], quotas, ...sections };
     const file = join(site, "Pulumi.live.yaml");
@@ -33,12 +33,12 @@ export function declareSite(site: string, sections: object): void {
     writeFileSync(file, salt + stringify({ config: { "pulumi-mesos:site": declaration } }));
 }
 
-export const writeApp = (site: string, name: string, app: object): void =>
+const writeApp = (site: string, name: string, app: object): void =>
     writeFileSync(join(site, "work", `${name}.json`), JSON.stringify(app));
 
 /**
  * Before the tests, the release deploys the site, and today's package is installed.
- * @param steps what else happens to the hosts before the release deploys them, and while it is still installed
+ * @param steps `prepare` runs on the empty hosts, and `use` on the deployed site, before the upgrade
  * @returns the site's folder
  */
 export function useSiteOf(
@@ -74,7 +74,7 @@ export function expectSettled(site: string): void {
 }
 
 /** Older releases have no shared address, so each load balancer gets clients of its own. */
-export async function expectUnnoticed(servedVersion: string, work: () => Promise<unknown>): Promise<void> {
+async function expectUnnoticed(servedVersion: string, work: () => Promise<unknown>): Promise<void> {
     const all = BALANCERS.map((host) => new Clients(addressOf(host), NAME_SERVERS.map(addressOf)));
     try {
         await work();
