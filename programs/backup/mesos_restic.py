@@ -136,10 +136,12 @@ class Repository:
                 if former.startswith("password-"):
                     store.remove(former)
 
-    def save(self, path: str, source: str, tags: List[str]) -> str:
+    def save(self, path: str, source: str, tags: List[str], mount_points: Sequence[str] = ()) -> str:
         """Returns the snapshot's id. `source` takes the place of the host's name, by which restic groups snapshots."""
         excluded = [f"--exclude={escape_pattern(path)}/{pattern}" for pattern in self.settings["exclude"]]
-        options = ["--json", "--quiet", "--one-file-system", f"--host={source}", *(f"--tag={tag}" for tag in tags)]
+        # --one-file-system would skip all files on an overlay, where files and folders report different devices.
+        excluded += [f"--exclude={escape_pattern(point)}/*" for point in mount_points]
+        options = ["--json", "--quiet", f"--host={source}", *(f"--tag={tag}" for tag in tags)]
         # With ".", the snapshot has no parent directories, and can be restored to any path.
         result = self.attempt("backup", *options, *excluded, ".", cwd=path)
         found = re.search(r'"snapshot_id":"(\w+)"', result.stdout)

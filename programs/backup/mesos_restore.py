@@ -110,6 +110,12 @@ class Restore:
                 raise ValueError(f"the snapshot does not fit on the disk of {self.path}; {ROOM_FIX}") from error
             raise
         if not damaged:
+            # Version 1.3 saved only the folders of some overlay file systems.
+            if int(self.snapshot["tags"].get("files", 0)) and not has_files(target):
+                raise ValueError(
+                    f"{self.path} was not changed, because the snapshot lacks the files that it should have; "
+                    "choose another snapshot with --at"
+                )
             return
         self.set_damaged_aside(target, damaged)
         if not self.request.get("acceptsDamage"):

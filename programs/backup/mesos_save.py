@@ -186,7 +186,7 @@ class Backup:
             self.claims.publish(source, mark)
             tags.append(f"generation={mark['generation']}")
         series = source + APART if mark is None else source
-        print(f"{path}: snapshot {self.repository.save(path, series, tags)}", flush=True)
+        print(f"{path}: snapshot {self.repository.save(path, series, tags, contents.left_out)}", flush=True)
         self.saved[series] = contents.bytes
         if mark is not None:
             write_mark(self.settings, place, dict(mark, timeMs=self.time_ms, restoredId=None))

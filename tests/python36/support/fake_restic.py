@@ -78,8 +78,7 @@ class Invocation:
     def walk(self, folder: str, excluded: Set[str]) -> Iterator[str]:
         for path in sorted({os.path.join(folder, name) for name in os.listdir(folder)} - excluded):
             yield path
-            is_other_disk = "--one-file-system" in self.flags and os.lstat(path).st_dev != os.stat(self.cwd).st_dev
-            if stat.S_ISDIR(os.lstat(path).st_mode) and not is_other_disk:
+            if stat.S_ISDIR(os.lstat(path).st_mode):
                 yield from self.walk(path, excluded)
 
     def backup(self) -> Answer:

@@ -171,6 +171,17 @@ def test_a_file_system_below_the_directory_is_named_and_makes_no_empty_snapshot(
     assert read_tree(host.data) == {"rows": "one", "sub/disk/rows": "mounted"}
 
 
+def test_a_snapshot_without_its_files_replaces_nothing(site: DataSite) -> None:
+    host = site.deploy_one()
+    snapshot = host.save("one")
+    (file,) = (host.repository / "snapshots").iterdir()
+    file.write_text(json.dumps(dict(json.loads(file.read_text()), nodes={})))
+    host.write("two")
+    with raises_failure("was not changed, because the snapshot lacks the files"):
+        host.restore(snapshot)
+    assert read_tree(host.data) == {"rows": "two"}
+
+
 def test_a_snapshot_has_what_the_command_has_written_but_no_former_data(site: DataSite) -> None:
     host = site.deploy_one(before={"command": "cp rows dump", "timeoutSec": 60})
     write_tree(host.data, {".pulumi-mesos-restore/before-1/rows": "former"})

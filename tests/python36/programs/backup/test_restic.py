@@ -221,3 +221,28 @@ if OLD_RESTIC is not None:
             self.use_it()
             with raises_failure("a newer restic has created it"):
                 host.run("probe", host.request(snapshot))
+
+
+@pytest.mark.real
+@pytest.mark.usefixtures("real")
+def test_files_on_an_overlay_are_saved_but_no_file_system_below_it(
+    site: DataSite, commands: Commands, mount: Mount
+) -> None:
+    host = deploy(site, commands)
+    lower, upper = host.home / "lower", host.home / "upper"
+    for layer in (lower, upper):
+        mount(layer, 1)
+    write_tree(lower, {"old": "below"})
+    write_tree(upper, {"files/": "", "work/": ""})
+    host.data.mkdir(parents=True, exist_ok=True)
+    options = f"xino=off,lowerdir={lower},upperdir={upper}/files,workdir={upper}/work"
+    shell(f"mount -t overlay -o {options} test {host.data}")
+    try:
+        shell(f"cd {host.data}; mkdir 'disk[1]'; mount -t tmpfs test 'disk[1]'")
+        write_tree(host.data, {"disk[1]/.hidden": "other", "disk[1]/sub/rows": "other", "disk1/rows": "own"})
+        assert (host.data / "old").stat().st_dev != host.data.stat().st_dev
+        snapshot = host.save("one")
+    finally:
+        shell(f"umount --lazy {host.data}")
+    host.restore(snapshot)
+    assert read_tree(host.data) == {"old": "below", "rows": "one", "disk1/rows": "own"}
