@@ -24,6 +24,11 @@ if [ -f "$cpuset/cpuset.mems" ]; then
   mkdir -p "$cpuset/machine"
   for file in cpuset.cpus cpuset.mems; do cat "$cpuset/$file" >"$cpuset/machine/$file"; done
 fi
+# Instances weigh as much as the lab's registered hosts (supervise.sh).
+if [ -f /sys/fs/cgroup/cpu/cpu.shares ]; then
+  mkdir -p /sys/fs/cgroup/cpu/machine
+  echo 4096 >/sys/fs/cgroup/cpu/machine/cpu.shares
+fi
 # libvirt has fixed paths, and each host runs its own libvirt.
 mkdir -p /run/libvirt /var/lib/libvirt /var/log/libvirt "$state"/libvirt/{etc,run,lib,log}
 mount --bind "$state/libvirt/etc" /etc/libvirt

@@ -11,6 +11,7 @@ import { LAB, ROOT } from "../e2e/support/places";
 import { baseSite } from "../e2e/support/stack";
 import { canMakeHosts } from "./support/installed";
 import { Laptop, type Outcome } from "./support/laptop";
+import { packInto } from "./support/pack";
 
 const BASTION = `${PREFIX}7`;
 const NOW = ["--yes", "--skip-preview", "--suppress-outputs"];
@@ -95,11 +96,7 @@ const NOW = ["--yes", "--skip-preview", "--suppress-outputs"];
         removeHosts();
         await lab("up", "7");
         laptop = new Laptop();
-        const packed = execFileSync("npm", ["pack", "--silent", "--pack-destination", laptop.home], {
-            cwd: ROOT,
-            encoding: "utf8",
-        });
-        laptop.install(join(laptop.home, packed.trim().split("\n").at(-1) ?? ""), addressOf(BASTION));
+        laptop.install(packInto(laptop.home), addressOf(BASTION));
         mesos("init", "site");
         recipient = /age1\w+/.exec(laptop.run("age-keygen", "-o", "../backup.key").text)?.[0] ?? "";
     });

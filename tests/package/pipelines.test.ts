@@ -1,12 +1,13 @@
 /** The pipelines that `init --ci` of release a66aec9 wrote, run for a merge request on stacks that have been deployed. */
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { parse, stringify } from "yaml";
 import { listTree } from "../../common/listTree";
 import { FakeForge } from "../fakes/forge";
 import { bundleFakes } from "../support/bundleFakes";
 import { type MergeRequest, runGithubWorkflows, runGitlabPipeline, runProgram, withTarballUrls } from "./runners";
+import { packInto } from "./support/pack";
 
 const root = join(__dirname, "..", "..");
 const scratch = mkdtempSync(join(tmpdir(), "pulumi-mesos-pipelines-"));
@@ -100,12 +101,11 @@ let deployed: string[];
 
 beforeAll(async () => {
     for (const folder of [repository, backend]) mkdirSync(folder);
-    await run(root, "npm", "pack", "--pack-destination", scratch);
-    const [packed = ""] = readdirSync(scratch).filter((name) => name.endsWith(".tgz"));
+    const packed = packInto(scratch);
     await run(repository, "git", "init", "--quiet", "--initial-branch=main");
     // Committed with the site, so that every clone can install it.
-    await run(repository, "cp", join(scratch, packed), ".");
-    await run(repository, "npm", "install", ...withTarballUrls, `./${packed}`);
+    await run(repository, "cp", packed, ".");
+    await run(repository, "npm", "install", ...withTarballUrls, `./${basename(packed)}`);
     const hosts = ["--masters", `${NET}.11,${NET}.12,${NET}.13`, "--agents", `${NET}.21`, "--host-keys", "/dev/null"];
     await mesos("init", "metal", ...hosts, "--system", "debian12", "--ci", "gitlab");
     const released = join(root, "tests", "released", "a66aec9", "pipelines");

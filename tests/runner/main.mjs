@@ -31,16 +31,16 @@ import { tiers as allTiers } from "./tiers.mjs";
  * @typedef {{file: string, handle: number}} Log
  * @param {Log} [log] for the output; without it, this terminal
  * @param {string} [record] the file for the suites that pass
- * @param {boolean} [isPatient] the programs get the lowest priority
+ * @param {number} [niceness] of the programs
  * @returns {import("./suites.mjs").Run}
  */
 const runWith =
-    (log, record, isPatient = false) =>
+    (log, record, niceness) =>
     (command, args, { isQuiet = false, env = process.env, logFile } = {}) =>
         new Promise((resolve) => {
             const own = logFile === undefined ? undefined : openSync(logFile, "w");
             const out = isQuiet ? "ignore" : (own ?? log?.handle ?? "inherit");
-            const [program, ...all] = [...(isPatient ? ["nice", "-n", "19"] : []), command, ...args];
+            const [program, ...all] = [...(niceness ? ["nice", "-n", String(niceness)] : []), command, ...args];
             const child = spawn(program, all, {
                 cwd: projectDir,
                 env: { ...env, [RECORD_VARIABLE]: record },
@@ -110,7 +110,7 @@ async function runTier(name, tier, choice, log) {
     }
     say(`tier ${name} (${tier.what}) …${log === undefined ? "" : ` beside ${tier.beside}; its log: ${log.file}`}`);
     const began = Date.now();
-    const run = runWith(log, code && recordOf(code, name), tier.isPatient);
+    const run = runWith(log, code && recordOf(code, name), tier.niceness);
     const ended = await startParts(tier, wanted, run).catch((error) => {
         say(`tier ${name}: ${error instanceof Failure ? error.message : error.stack}`);
         return outcome({ failed: ["its set-up"] });
@@ -151,8 +151,20 @@ async function runBeside(name, tier, choice) {
     }
 }
 
+/** @param {string[]} names @param {Record<string, Tier>} tiers @param {Choice} choice */
+async function runQueues(names, tiers, choice) {
+    const runQueue = async (queue) => {
+        const results = [];
+        for (const name of names.filter((one) => tiers[one].queue === queue))
+            results.push(await runBeside(name, tiers[name], choice));
+        return results;
+    };
+    const queues = new Set(names.map((name) => tiers[name].queue));
+    return (await Promise.all([...queues].map(runQueue))).flat();
+}
+
 /**
- * Runs tiers one after the other. Those beside another one take turns while it runs. The rest run even if a tier fails.
+ * Runs tiers one after the other. Those beside another one run while it does. The rest run even if a tier fails.
  * @param {Record<string, Tier>} tiers
  * @param {Choice} choice
  */
@@ -164,8 +176,7 @@ export async function runTiers(tiers, choice = {}) {
         const { setUp, result } = startTier(name, tiers[name], choice);
         // A lab's set-up needs every core, and `nice` does not yield to hosts, which have their own cgroup.
         await setUp;
-        const others = [];
-        for (const one of beside) others.push(await runBeside(one, tiers[one], choice));
+        const others = await runQueues(beside, tiers, choice);
         results.push(await result, ...others);
     }
     return results;

@@ -6,8 +6,8 @@ import { readSettings } from "../../lab/settings.mjs";
 import { cacheDir, projectDir } from "../../toolchain/places.mjs";
 import { outcome, withVariables } from "./suites.mjs";
 
-/** The most labs that the tests have at a time. */
-export const LANES = 3;
+/** The most labs that the tests have at a time. The last one is for the tier `package`. */
+export const LANES = 4;
 
 /**
  * The tests' own lab. It shares the Debian tree and its packages with the user's, but no host, network, stack or stack file.

@@ -1,5 +1,6 @@
 // The table of tiers, the cheapest first.
-import { readdirSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { explainNoLab, hasCgroupV1 } from "../../lab/machine.mjs";
 import { readSettings } from "../../lab/settings.mjs";
@@ -36,15 +37,31 @@ import { inTestLab, LANES, onFreshLab } from "./testLab.mjs";
  * @property {boolean} [asked] runs only when it is named
  * @property {() => string | undefined} [skip] the reason if it cannot run here
  * @property {(run: Run, work: (variables?: NodeJS.ProcessEnv) => Promise<Outcome>) => Promise<Outcome>} [around] sets up and removes what the suites need
- * @property {boolean} [isPatient] it has no tight time limits, so it takes only the processor time that others leave
+ * @property {number} [niceness] of its programs
  * @property {string} [beside] another tier to run at the same time, once that is set up; the output of this one goes to a log file
+ * @property {string} [queue] tiers beside the same one take turns, unless they are in different queues
  */
 
 /** The suites make the lab themselves, where they can. */
-async function withoutLab(run, work, lane) {
+async function withoutLab(run, work) {
     if (needsLab() !== undefined) return work();
     await ensureBrowser();
-    return inTestLab(run, ({ variables }) => work(variables), lane);
+    return inTestLab(run, ({ variables }) => work(variables), LANES - 1);
+}
+
+/** One package for all suites. The script `prepare` would rewrite the bundles while other tiers use them. */
+async function withPackage(run, work) {
+    await ensureBundle();
+    const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-packed-"));
+    try {
+        const isPacked =
+            (await run("npx", ["tsc", "-p", "tsconfig.types.json"])) &&
+            (await run("npm", ["pack", "--silent", "--ignore-scripts", "--pack-destination", folder]));
+        if (!isPacked) return outcome({ failed: ["npm pack"] });
+        return await work({ PULUMI_MESOS_E2E_PACKAGE: join(folder, readdirSync(folder)[0]) });
+    } finally {
+        rmSync(folder, { recursive: true });
+    }
 }
 
 /** An idle cloud takes half a processor and 5 GiB of memory, so it is stopped again unless it was running before. */
@@ -211,13 +228,18 @@ const needsLimits = () =>
 const folderSuites = (name, workers = 1, only = undefined) =>
     jestSuites({ config: "tests/jest.config.js", args: [`--selectProjects=${name}`, `--maxWorkers=${workers}`], only });
 
+/** For tiers without tight time limits: they take only the processor time that others leave. */
+const PATIENT = 19;
+/** There is only one cloud, so its suites would otherwise end long after all others. */
+const URGENT = -5;
+
 /** @type {Record<string, Tier>} */
 export const tiers = {
     check: {
         what: "types, lint, format, generated files",
         parts: [commandSuite("npm run check", (run) => run("npm", ["run", "-s", "check"]))],
         beside: "e2e",
-        isPatient: true,
+        niceness: PATIENT,
     },
     fast: {
         what: "unit, golden, graph and contract tests",
@@ -270,7 +292,7 @@ export const tiers = {
         ],
         around: withBundle,
         beside: "e2e",
-        isPatient: true,
+        niceness: PATIENT,
     },
     engine: {
         what: "the real Pulumi engine and plugin, no hosts",
@@ -278,7 +300,7 @@ export const tiers = {
         parts: [folderSuites("engine", 2)],
         around: withEngine,
         beside: "e2e",
-        isPatient: true,
+        niceness: PATIENT,
     },
     e2e: {
         what: "a site's whole life on real hosts",
@@ -316,7 +338,7 @@ export const tiers = {
         skip: needsLimits,
         parts: [
             inLanes(folderSuites("long"), {
-                count: LANES,
+                count: LANES - 1,
                 around: onFreshLab,
                 large: ["modelLosses", "modelSite", "modelAccess"],
                 slow: ["badDays", "hostLosses", "lostMasters", "lostState", "availability", "servers", "lostData"],
@@ -334,20 +356,25 @@ export const tiers = {
         skip: needsLimits,
         parts: [folderSuites("openstack")],
         around: onCloud,
-        // Each of them waits for its hosts half of the time.
-        beside: "e2e",
+        beside: "long",
+        queue: "cloud",
+        niceness: URGENT,
     },
     package: {
         what: "installed from a package and from Git: a laptop behind a bastion, and pipelines",
         asked: true,
         skip: needsLinux,
         parts: [inLanes(folderSuites("package"), { count: 1, around: withoutLab })],
+        around: withPackage,
+        beside: "long",
     },
     "openstack-long": {
         what: "disasters and rare changes of virtual machines",
         asked: true,
         skip: needsLimits,
-        parts: [folderSuites("openstack-long")],
-        around: onCloud,
+        parts: [inLanes(folderSuites("openstack-long"), { count: 1, around: onCloud })],
+        beside: "long",
+        queue: "cloud",
+        niceness: URGENT,
     },
 };

@@ -1,8 +1,9 @@
 /** Folders outside the checkout, in which the package is installed and used. */
 import { execFile, spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { packInto } from "./pack";
 
 export const root = join(__dirname, "..", "..", "..");
 // Programs that are started here would not see a variable that a test sets in `process.env`.
@@ -38,11 +39,7 @@ export function makeFolder(name: string): string {
 }
 
 /** @returns the path of the package */
-export function pack(): string {
-    run(root, "npm", "pack", "--pack-destination", folder);
-    const [file = ""] = readdirSync(folder).filter((name) => name.endsWith(".tgz"));
-    return join(folder, file);
-}
+export const pack = (): string => packInto(folder);
 
 const checkMachine = 'import { checkMachine } from "./lab/hosts.mjs"; checkMachine();';
 export const canMakeHosts =

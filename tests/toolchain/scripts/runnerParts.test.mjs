@@ -195,6 +195,21 @@ for (const works of [true, false]) {
     });
 }
 
+test("tiers beside another take turns within their queue, and the queues run at once", async () => {
+    const events = [];
+    const tier = (name, ms, queue) => {
+        const work = () => delay(ms).then(() => events.push(name));
+        return { parts: [commandSuite(name, work)], beside: "main", queue };
+    };
+    await runTiers({
+        main: { parts: [commandSuite("main", async () => true)] },
+        first: tier("first", 200, "cloud"),
+        second: tier("second", 0, "cloud"),
+        other: tier("other", 0),
+    });
+    assert.deepEqual(events, ["other", "first", "second"]);
+});
+
 test("a tier's set-up sets and unsets variables of its suites", async () => {
     const parts = [commandSuite("variables", (run) => run("sh", ["-c", '[ "$OWN$PULUMI_MESOS_CACHE" = yes ]']))];
     const around = (_, work) => work({ OWN: "yes", PULUMI_MESOS_CACHE: undefined });
