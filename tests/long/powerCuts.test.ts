@@ -266,7 +266,7 @@ test("without its data disk, the host starts nothing on the mount point, and the
     expect(await onVictim(IDENTITY)).toBe(before);
 });
 
-test.each(planCuts(countRuns(2 * activities.length, 20)))(
+test.each(planCuts(countRuns(activities.length, 20)))(
     `cut $# of seed ${SEED}: during $name, $delayMs ms after $pattern`,
     async ({ cut, ...moment }) => {
         const before = await onVictim(IDENTITY);

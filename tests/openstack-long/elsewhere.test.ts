@@ -13,7 +13,6 @@ import { addressOf, healthy, on } from "../openstack/support/site";
 import { hybrid, HYBRID, newKey } from "../openstack/support/stack";
 
 const STORE = "hy2";
-const AGENTS = ["hy1", "vm1"];
 const key = (): string => join(copyDir(), "elsewhere.key");
 
 let admin: Session;
@@ -68,7 +67,7 @@ test("the site is deployed and backed up", async () => {
     await hybrid.init();
     await hybrid.setSecret("backup-key", readFileSync(join(HYBRID, "id_ed25519"), "utf8"));
     await hybrid.up();
-    survivorId = (await healthy(AGENTS)).agents["hy1"];
+    survivorId = (await healthy()).agents["hy1"];
     await on("vm1", CREATE_ROWS);
     expect(await hybrid.rescue("backup")).toMatch(/data db on vm1: .*snapshot/);
 });
@@ -89,6 +88,6 @@ test("with the project disabled, its machines off and the state gone, one comman
     // The tests find addresses by listing both projects.
     await enableFirstProject(true);
     await openstack("empty", "lab-one");
-    expect((await healthy(AGENTS)).agents["hy1"]).toBe(survivorId);
+    expect((await healthy()).agents["hy1"]).toBe(survivorId);
     expect(await on("vm1", COUNT_ROWS)).toBe("1000\n");
 });

@@ -113,7 +113,7 @@ test("the balancers' shared address passes Neutron's port security, and moves wh
             return owners.length === 1 && owners[0] !== former ? owners[0] : undefined;
         });
     const first = await findOwner();
-    await inner.changesNothing();
+    await inner.up("--refresh", "--expect-no-changes");
     await on(first, "systemctl stop haproxy");
     await findOwner(first);
     expect(await on(first, `curl -sS -m 10 http://${sharedAddress}:8405/healthy`)).toContain("200 OK");
@@ -136,7 +136,7 @@ test("Pulumi's state is lost: network, router, bastion and all that is behind it
     await inner.up();
     expect(await serverIds()).toEqual(ids);
     await expectNoOrphans(inner);
-    await inner.changesNothing();
+    await inner.up("--refresh", "--expect-no-changes");
 });
 
 test("a machine and its port that are deleted behind our back are made again with their address", async () => {
@@ -151,7 +151,7 @@ test("a machine and its port that are deleted behind our back are made again wit
     const { servers } = await holdings();
     expect(servers.find(({ name }) => name === "work1")?.addresses).toEqual(["10.55.0.21", "10.56.0.21"]);
     await expectNoOrphans(inner);
-    await inner.changesNothing();
+    await inner.up("--refresh", "--expect-no-changes");
 });
 
 test("a file system that is not ours is left as it is, whatever was declared", async () => {

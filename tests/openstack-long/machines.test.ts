@@ -1,22 +1,53 @@
-/** Machines that are made anew: one that was deleted behind our back, then all of them for another image, while the site serves. */
+/** Machines are lost and replaced while the site serves. Then Pulumi's state is lost, and at last everything. The tests build on each other. */
+import { join } from "node:path";
+import { copyDir, ROOT } from "../e2e/support/places";
+import { must } from "../e2e/support/processes";
 import { eventually, tell } from "../e2e/support/steps";
-import { emptyProjects, expectNoOrphans, holdings, openstack, serverIds } from "../openstack/support/cloud";
+import {
+    emptyProjects,
+    expectNoOrphans,
+    expectOnlyVolumes,
+    holdings,
+    listPorts,
+    openstack,
+    serverIds,
+} from "../openstack/support/cloud";
 import { addressOf, AGENTS, type Health, healthy, on, QUORUM } from "../openstack/support/site";
-import { hybrid } from "../openstack/support/stack";
+import { declareHybrid, hybrid, newKey } from "../openstack/support/stack";
 
+const key = (): string => join(copyDir(), "rescue.key");
+
+let recipient: string;
 let first: Health;
 let ids: Record<string, string>;
 
+/** When each service has begun, by host: nothing may restart. */
+async function begun(): Promise<Record<string, string>> {
+    const ask = "systemctl show -p Id -p ExecMainStartTimestampMonotonic 'mesos-*.service' 'zookeeper.service'";
+    const hosts = [...QUORUM, ...AGENTS];
+    return Object.fromEntries(await Promise.all(hosts.map(async (host) => [host, await on(host, ask)] as const)));
+}
+
+function declareSite(image?: object): void {
+    declareHybrid(1, (site) => {
+        Object.assign(site, { quotas: { tests: { limits: { cpus: 1 } } }, backup: { recipients: [recipient] } });
+        if (image !== undefined) site.openstack["images"] = { debian: image };
+    });
+}
+
 beforeAll(async () => {
     await emptyProjects();
-    hybrid.declare();
+    recipient = await newKey(key());
+    declareSite();
     await hybrid.init();
     await hybrid.up();
     first = await healthy();
     ids = await serverIds();
 });
 
-afterAll(() => hybrid.destroy());
+beforeEach(() => {
+    tell(`▸ ${expect.getState().currentTestName ?? ""}`);
+});
 
 test("a master's machine that is deleted behind our back is made again, it alone, with its name, address and id", async () => {
     const { leader } = await healthy();
@@ -40,11 +71,10 @@ test("a master's machine that is deleted behind our back is made again, it alone
 });
 
 test("a new image generation replaces the machines one by one, and the quorum stays", async () => {
-    hybrid.declare((site) => {
-        site.openstack["images"] = { debian: { name: "debian-12.2", generation: 2 } };
-    });
+    const ports = await listPorts();
+    declareSite({ name: "debian-12.2", generation: 2 });
     const shown = await hybrid.preview();
-    expect(shown.match(/compute\/instance:Instance: \(replace\)/g)).toHaveLength(5);
+    expect(shown.match(/compute\/instance:Instance: \(replace\)/g)).toHaveLength(4);
     const running = hybrid.startUp();
     // Two of three members must serve, all through; how long not, seconds.
     let [longest, quorumAt, over] = [0, Date.now(), false];
@@ -76,5 +106,81 @@ test("a new image generation replaces the machines one by one, and the quorum st
     const after = await serverIds(await expectNoOrphans(hybrid));
     expect(Object.keys(after).sort()).toEqual(Object.keys(ids).sort());
     expect(Object.values(after).filter((id) => Object.values(ids).includes(id))).toEqual([]);
+    expect(await listPorts()).toEqual(ports);
+    ids = after;
     await hybrid.up("--refresh", "--expect-no-changes");
+});
+
+test("Pulumi's state is lost: machines are found, nothing is made, nothing restarts, nothing is left to do", async () => {
+    const [before, { agents }] = [await begun(), await healthy()];
+    await hybrid.forget();
+    await hybrid.rescue("adopt");
+    expect(await serverIds()).toEqual(ids);
+    await hybrid.up();
+    expect(await begun()).toEqual(before);
+    expect((await healthy()).agents).toEqual(agents);
+    await expectNoOrphans(hybrid);
+    await hybrid.changesNothing();
+    expect(await serverIds()).toEqual(ids);
+    expect(await begun()).toEqual(before);
+});
+
+test("one machine was gone as well: the others are found, and the next run makes it", async () => {
+    await hybrid.forget();
+    await openstack("delete", "lab-two", "server", "vm1");
+    expect(await hybrid.rescue("adopt")).toMatch(/vm1-instance is not in the cloud: the next up creates it/);
+    await hybrid.up();
+    const { vm1, ...others } = await serverIds();
+    expect({ ...others, vm1: ids["vm1"] }).toEqual(ids);
+    expect(vm1).not.toBe(ids["vm1"]);
+    await healthy();
+    await expectNoOrphans(hybrid);
+    await hybrid.up("--refresh", "--expect-no-changes");
+});
+
+test("Pulumi's state is lost, and there is a backup: it is taken, and nothing restarts", async () => {
+    await hybrid.rescue("backup");
+    const [before, machines] = [await begun(), await serverIds()];
+    await hybrid.forget();
+    await hybrid.rescue("restore", "-i", key());
+    expect(await begun()).toEqual(before);
+    expect(await serverIds()).toEqual(machines);
+});
+
+test("all machines are lost, their volumes are not: what is on them counts, not the backup", async () => {
+    const { volumes } = await holdings();
+    for (const host of QUORUM) await openstack("delete", "lab-one", "server", host);
+    await openstack("delete", "lab-two", "server", "vm1");
+    const said = await hybrid.rescue("restore");
+    expect(said).toMatch(/zookeeper: left alone, there is data for a quorum on os1, os2, os3/);
+    expect(said).toMatch(/lost agents: marked as gone: vm1/);
+    const now = await healthy();
+    expect(now.agents["hy1"]).toBe(first.agents["hy1"]);
+    expect((await holdings()).volumes.map(({ id }) => id).sort()).toEqual(volumes.map(({ id }) => id).sort());
+    await expectNoOrphans(hybrid);
+});
+
+test("everything is lost, Pulumi's state as well: one command brings it back from the backup", async () => {
+    await hybrid.rescue("backup");
+    await hybrid.forget();
+    await emptyProjects();
+    const hosts = (...args: string[]): Promise<string> =>
+        must(process.execPath, [join(ROOT, "lab", "hosts.mjs"), "--hybrid", ...args], { timeoutSec: 300 });
+    await hosts("down", "--purge");
+    await hosts("up", "2");
+    expect(await hybrid.rescue("restore", "-i", key(), "--check")).toMatch(/lost: os1, os2, os3, vm1/);
+    expect((await holdings()).servers).toEqual([]);
+    const said = await hybrid.rescue("restore", "-i", key());
+    tell(said.slice(said.lastIndexOf("zookeeper: from")));
+    // Only the registry of before can tell who they were.
+    expect(said).toMatch(/lost agents: marked as gone: hy1, vm1/);
+    await healthy();
+    await expectNoOrphans(hybrid);
+    await hybrid.up("--refresh", "--expect-no-changes");
+});
+
+test("the machines can be destroyed as if nothing had happened", async () => {
+    const { volumes } = await holdings();
+    await hybrid.destroy();
+    await expectOnlyVolumes(volumes);
 });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { ROOT } from "../e2e/support/places";
 import { eventually } from "../e2e/support/steps";
 import { useCampus } from "../openstack/support/campus";
-import { emptyProjects, holdings, serverIds } from "../openstack/support/cloud";
+import { emptyProjects, holdings, listPorts, serverIds } from "../openstack/support/cloud";
 import { openSession } from "../openstack/support/mishaps";
 import { addressOf, on } from "../openstack/support/site";
 import { HYBRID, newKey } from "../openstack/support/stack";
@@ -24,8 +24,6 @@ async function expectServed(): Promise<void> {
     expect(await run("status")).toContain("mesos3");
 }
 
-const listPorts = async () =>
-    (await holdings()).ports.map(({ id, name, addresses }) => [name, id, ...addresses].join()).sort();
 const countRules = async () => (await holdings()).securityGroups.reduce((sum, { rules }) => sum + rules, 0);
 
 test("init and up give a hybrid site with three masters that serves an app", async () => {
@@ -79,12 +77,15 @@ test("a colleague adds a worker, exactly as previewed and without a new rule", a
     expect(await run("status")).toContain("vm3");
 });
 
-test("the colleague replaces the image, but not with somebody else's key pair; every machine keeps its port", async () => {
+test("the colleague replaces the worker's image, but not with somebody else's key pair; the machine keeps its port", async () => {
     const [ids, ports] = [await serverIds(), await listPorts()];
     const keypair = { name: "campus-admin", public_key: readFileSync(`${SSH_KEY}.pub`, "utf8") };
     await (await openSession("lab-one")).askNova("POST", "/os-keypairs", { keypair });
     edit({
-        "openstack.images.base": { name: "debian-12.2", generation: 2 },
+        "openstack.images.next": { name: "debian-12.2" },
+        ...Object.fromEntries(
+            Object.keys(ids).map((host) => [`hosts.${host}.image`, host === "vm3" ? "next" : "base"]),
+        ),
         "openstack.keyPairs": { "campus-admin": {} },
     });
     expect((await tryCommand("up", "--yes", "--skip-preview")).text).toContain(
@@ -94,7 +95,8 @@ test("the colleague replaces the image, but not with somebody else's key pair; e
 
     edit({ "openstack.keyPairs": {} });
     await run("up", "--yes");
-    expect(Object.entries(await serverIds()).filter(([host, id]) => ids[host] !== id)).toHaveLength(6);
+    const replaced = Object.entries(await serverIds()).filter(([host, id]) => ids[host] !== id);
+    expect(replaced.map(([host]) => host)).toEqual(["vm3"]);
     expect(await listPorts()).toEqual(ports);
     await expectServed();
 });

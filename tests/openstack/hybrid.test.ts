@@ -6,35 +6,15 @@
  */
 import { tell } from "../e2e/support/steps";
 import { emptyProjects, expectNoOrphans, expectOnlyVolumes, holdings, openstack, serverIds } from "./support/cloud";
-import { type Health, healthy, on } from "./support/site";
-import { type CloudSite, hybrid, slowest } from "./support/stack";
-
-/** A registered host and an instance: pools of two would only take longer. */
-const AGENTS = ["hy1", "vm1"];
-
-/** The site with so many instances in their pool. */
-function declareSite(count = 1, more: (site: CloudSite) => void = () => undefined): void {
-    hybrid.declare((site) => {
-        const { "vm[1-2]": machines, "hy[1-2]": registered, ...others } = site.hosts;
-        const isOne = count === 1;
-        const range = isOne ? "vm1" : `vm[1-${count}]`;
-        site.hosts = {
-            ...others,
-            [range]: { ...machines },
-            hy1: { ...registered, address: "10.214.0.11" },
-        };
-        Object.assign(site.pools["virtual"] ?? {}, { hosts: [range] });
-        Object.assign(site.pools["metal"] ?? {}, { hosts: ["hy1"] });
-        more(site);
-    });
-}
+import { AGENTS, type Health, healthy, on } from "./support/site";
+import { declareHybrid, hybrid, slowest } from "./support/stack";
 
 let first: Health;
 let ids: Record<string, string>;
 
 beforeAll(async () => {
     await emptyProjects();
-    declareSite();
+    declareHybrid();
     await hybrid.init();
 });
 
@@ -44,7 +24,7 @@ beforeEach(() => {
 
 test("from nothing to a healthy site with one command, and three runs after it change nothing", async () => {
     tell(slowest(await hybrid.up()));
-    first = await healthy(AGENTS);
+    first = await healthy();
     const all = await expectNoOrphans(hybrid);
     ids = await serverIds(all);
     expect(Object.keys(ids).sort()).toEqual(["os1", "os2", "os3", "vm1"]);
@@ -57,7 +37,7 @@ test("from nothing to a healthy site with one command, and three runs after it c
 });
 
 test("what the projects cannot have is refused by preview, and nothing is made", async () => {
-    declareSite(25, (site) => {
+    declareHybrid(25, (site) => {
         site.hosts["big1"] = { ...site.hosts["os[1-3]"], address: "10.77.0.90", zone: "az1", flavor: "m1.smal" };
         site.pools["metal"]?.hosts.push("big1");
     });
@@ -70,12 +50,12 @@ test("what the projects cannot have is refused by preview, and nothing is made",
 });
 
 test("credentials of another project are refused, which would make the machines again", async () => {
-    declareSite(1, ({ openstack: { projects = {} } }) => {
+    declareHybrid(1, ({ openstack: { projects = {} } }) => {
         projects["two"] = projects["one"];
     });
     const swapped = await hybrid.run("preview", "--non-interactive");
     expect(swapped.text).toMatch(/project two is now lab-one .*but the site's machines are in the project \w{32};/);
-    declareSite();
+    declareHybrid();
     process.env["OS_PROJECT_ID"] = "0123";
     const { text } = await hybrid.run("preview", "--non-interactive");
     delete process.env["OS_PROJECT_ID"];
@@ -87,14 +67,14 @@ test("the shell's region is ignored, and another one in the stack file is refuse
     process.env["OS_REGION_NAME"] = "RegionTwo";
     const shown = await hybrid.preview("--expect-no-changes").finally(() => delete process.env["OS_REGION_NAME"]);
     expect(shown).toMatch(/project one: lab-one .*region RegionOne/);
-    declareSite(1, ({ openstack: { projects = {} } }) => {
+    declareHybrid(1, ({ openstack: { projects = {} } }) => {
         projects["one"] = { cloud: "lab-one", region: "RegionTwo" };
     });
     expect(await hybrid.upFails()).toContain("the site's machines are in RegionOne; nothing was changed");
 });
 
 test("Nova's API dies while a host is made: it is said, and the next run goes on without an orphan", async () => {
-    declareSite(2);
+    declareHybrid(2);
     const running = hybrid.startUp();
     await running.says(/compute:Instance vm2-instance creating/);
     await openstack("kill", "nova-api");
@@ -111,12 +91,12 @@ test("Nova's API dies while a host is made: it is said, and the next run goes on
 });
 
 test("a host that leaves is drained before its machine goes", async () => {
-    declareSite();
+    declareHybrid();
     const text = await hybrid.up();
     const at = (pattern: RegExp): number => text.search(pattern);
     expect(at(/vm2: agent \S+ is marked gone/)).toBeGreaterThan(-1);
     expect(at(/compute:Instance vm2-instance deleting/)).toBeGreaterThan(at(/vm2: agent \S+ is marked gone/));
-    const now = await healthy(AGENTS);
+    const now = await healthy();
     expect(now.agents).toEqual(first.agents);
     expect(await serverIds(await expectNoOrphans(hybrid))).toEqual(ids);
     await hybrid.up("--refresh", "--expect-no-changes");

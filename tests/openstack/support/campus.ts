@@ -10,8 +10,7 @@ import { emptyProjects } from "./cloud";
 import { CLOUDS_FILE } from "./stack";
 
 const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-campus-"));
-/** One command replaces six machines, one after the other. */
-const COMMAND_SEC = 2400;
+const COMMAND_SEC = 1200;
 
 /** Each user has a clouds.yaml of their own, with the same name for the cloud. */
 function workAs(user: string): void {
@@ -42,7 +41,6 @@ function edit(fields: Record<string, unknown>): void {
 }
 
 export function useCampus() {
-    jest.setTimeout(COMMAND_SEC * 1000);
     beforeAll(async () => {
         await emptyProjects();
         mkdirSync(join(folder, "node_modules"));

@@ -75,6 +75,9 @@ export async function serverIds(all?: Holdings): Promise<Record<string, string>>
     return Object.fromEntries(servers.map(({ name, id }) => [name, id]));
 }
 
+export const listPorts = async (): Promise<string[]> =>
+    (await holdings()).ports.map(({ id, name, addresses }) => [name, id, ...addresses].join()).sort();
+
 const TYPES = {
     servers: "compute/instance:Instance",
     ports: "networking/port:Port",

@@ -6,7 +6,8 @@ import { assignedAddresses, holdings } from "./cloud";
 import { HYBRID, hybrid } from "./stack";
 
 export const QUORUM = ["os1", "os2", "os3"] as const;
-export const AGENTS = ["hy1", "hy2", "vm1", "vm2"] as const;
+/** A registered host and an instance: pools of two would only take longer. */
+export const AGENTS = ["hy1", "vm1"] as const;
 
 /** Registered hosts are where lab/Pulumi.lab-openstack.yaml has them, and machines where the cloud had put them at the last look. */
 export function addressOf(host: string): string {

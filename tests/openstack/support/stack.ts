@@ -204,3 +204,20 @@ export class Stack {
 
 /** The hybrid site, as an administrator has it from `npm run lab:openstack`. */
 export const hybrid = new Stack("lab-openstack", join(ROOT, "lab", "Pulumi.lab-openstack.yaml"));
+
+/** That site with one registered agent, and with this many instances in their pool. */
+export function declareHybrid(count = 1, more: (site: CloudSite) => void = () => undefined): void {
+    hybrid.declare((site) => {
+        const { "vm[1-2]": machines, "hy[1-2]": registered, ...others } = site.hosts;
+        const isOne = count === 1;
+        const range = isOne ? "vm1" : `vm[1-${count}]`;
+        site.hosts = {
+            ...others,
+            [range]: { ...machines },
+            hy1: { ...registered, address: "10.214.0.11" },
+        };
+        Object.assign(site.pools["virtual"] ?? {}, { hosts: [range] });
+        Object.assign(site.pools["metal"] ?? {}, { hosts: ["hy1"] });
+        more(site);
+    });
+}
