@@ -260,7 +260,7 @@ test("an administrator's up and a pipeline's report keep the size; all commands 
     await stack.up("--expect-no-changes");
     const results = await Promise.all(["report", "status", "autoscale"].map((verb) => stack.runVerb(verb)));
     for (const { code, text } of results) {
-        expect({ code, text }).toMatchObject({ code: 0 });
+        expect(code === 0 ? "" : text).toBe("");
         expect(text).toContain("pool burst: 1 machine (vm1)");
         expect(text).toContain("0 to 2 machines; wait 5 s, idle 10 s, cooldown 10 s");
         expect(text).toContain("1 core-day a day at this size, 0 to 2 within the limits");
