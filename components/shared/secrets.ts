@@ -7,7 +7,10 @@ import type { LeavingServer } from "../../site/deployed/leaving";
 import { SECRETS_TYPE } from "../../site/deployed/record";
 import { fillSecrets, secretsIn, valuesIn } from "../../site/plan/secrets";
 import type { ManagedFile, SecretPlan } from "../../site/plan/types";
+import { hasPlaceholder } from "../../site/unknownValues";
 import { scopedName } from "./scope";
+
+const unknownText = pulumi.unknown as unknown as string;
 
 /** Replaces the marks of secrets and other values in a text. Returns a plain string if there are none. */
 export function fillMarks(text: string, readValue: (name: string) => pulumi.Output<string>): pulumi.Input<string> {
@@ -16,7 +19,10 @@ export function fillMarks(text: string, readValue: (name: string) => pulumi.Outp
     return pulumi.output(Object.fromEntries(names.map((name) => [name, readValue(name)]))).apply((values) => {
         // With `--target`, the resources that create the values may not exist yet. Nothing that needs the text is created then.
         const isIncomplete = Object.values<unknown>(values).includes(undefined);
-        return isIncomplete ? (pulumi.unknown as unknown as string) : fillSecrets(text, values);
+        if (isIncomplete) return unknownText;
+        const filled = fillSecrets(text, values);
+        // A secret that is derived from an unknown address hides the placeholder.
+        return hasPlaceholder(text) && !hasPlaceholder(filled) ? unknownText : filled;
     });
 }
 

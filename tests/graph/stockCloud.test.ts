@@ -64,6 +64,21 @@ describe("assigned addresses", () => {
         expect(printed()).toContain('OpenStack will assign an address to w4; that changes files on m2"');
     });
 
+    test("a preview knows only those contents of a new host's files that the run then gives it", async () => {
+        const site = assigned({ pool: { hosts: ["w[1-4]"] } });
+        const hosts = { ...site.hosts, w4: site.hosts["w[1-3]"] };
+        const readFiles = async (isPreview: boolean) => {
+            const register = jest.spyOn(Engine.prototype, "register");
+            expect((await simulation.up({ ...site, hosts }, { isPreview })).errors).toEqual([]);
+            const [, request] = register.mock.calls.find(([, one]) => one.getName() === "agent-w4") ?? [];
+            register.mockRestore();
+            return request?.getObject()?.toJavaScript()["files"] as Record<string, unknown>;
+        };
+        const known = Object.entries(await readFiles(true)).filter(([, file]) => !JSON.stringify(file).includes(UNKNOWN));
+        expect(known.map(([path]) => path)).toContain("/etc/mesos/agent-credential.json");
+        expect(await readFiles(false)).toMatchObject(Object.fromEntries(known));
+    });
+
     test.each<[string, Shape]>([
         ["a worker", { pool: { hosts: ["w[1-3]", "new"] } }],
         ["a monitor", { site: { monitoring: { hosts: ["new"] } } }],
