@@ -12,21 +12,15 @@ interface ConnectedHost {
 function mapConnections<T>(value: T, change: (host: ConnectedHost) => Connection): T {
     if (typeof value !== "object" || value === null) return value;
     if (Array.isArray(value)) return value.map((item: unknown) => mapConnections(item, change)) as T;
-    const copy = Object.fromEntries(
-        Object.entries(value).map(([key, item]) => [key, mapConnections<unknown>(item, change)]),
-    );
+    // Files are rendered when they are first read, which most verbs never do.
+    const mapItem = (key: string, item: unknown): unknown => (key === "files" ? item : mapConnections(item, change));
+    const copy = Object.fromEntries(Object.entries(value).map(([key, item]) => [key, mapItem(key, item)]));
     if ("host" in value && "connection" in value) copy["connection"] = change(value as unknown as ConnectedHost);
     return copy as T;
 }
 
-/** The plan with the address and the host keys of its bastion, if that is a virtual machine. */
-export async function connectBastion(plan: SitePlan, stack: Pick<PulumiStack, "exportState">): Promise<SitePlan> {
-    if (plan.openstack?.instances.some(({ connection }) => connection.isBastion) !== true) return plan;
-    return completeConnections(plan, (await stack.exportState())?.resources ?? []);
-}
-
-/** Gives every host in a value the address and the host keys that the state has for it. */
-export function completeConnections<T>(value: T, resources: readonly StateResource[]): T {
+/** With their host keys, by host. */
+function readMachines(resources: readonly StateResource[]): Map<string, Connection> {
     const machines = new Map<string, Connection>();
     for (const { type, inputs, outputs } of resources) {
         if (type !== "mesos:index:Machine") continue;
@@ -34,6 +28,25 @@ export function completeConnections<T>(value: T, resources: readonly StateResour
         const hostKeys = outputs?.["hostKeys"] as readonly string[] | undefined;
         machines.set(host, { ...connection, hostKeys: hostKeys ?? connection.hostKeys });
     }
+    return machines;
+}
+
+/** The plan with the host keys of its virtual machines. It gets their external addresses only if one of them is the bastion. */
+export async function connectMachines(plan: SitePlan, stack: Pick<PulumiStack, "exportState">): Promise<SitePlan> {
+    const instances = plan.openstack?.instances ?? [];
+    if (instances.length === 0) return plan;
+    const resources = (await stack.exportState())?.resources ?? [];
+    if (instances.some(({ connection }) => connection.isBastion)) return completeConnections(plan, resources);
+    const machines = readMachines(resources);
+    return mapConnections(plan, ({ host, connection }) => ({
+        ...connection,
+        hostKeys: machines.get(host)?.hostKeys ?? connection.hostKeys,
+    }));
+}
+
+/** Gives every host in a value the address and the host keys that the state has for it. */
+export function completeConnections<T>(value: T, resources: readonly StateResource[]): T {
+    const machines = readMachines(resources);
     if (machines.size === 0) return value;
     const complete = (host: string, planned: Connection): Connection => {
         const known = machines.get(host) ?? planned;

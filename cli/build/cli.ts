@@ -12,7 +12,7 @@ import { schedulerServer } from "../../site/plan/schedulers";
 import { listServices } from "../../site/plan/services";
 import type { SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
-import { connectBastion } from "../../stack/connections";
+import { connectMachines } from "../../stack/connections";
 import { requirePlan, type StackLocation } from "../../stack/location";
 import { completeAddresses } from "../../stack/placedSite";
 import { PulumiStack } from "../../stack/pulumiStack";
@@ -66,7 +66,7 @@ async function openBuildSite(options: Parameters<typeof locateSite>[0]): Promise
     const location = await locateSite(options);
     const { plan: declared, site } = await planTrustingSite(location);
     const stack = new PulumiStack(location.folder, location.stack);
-    const plan = await connectBastion(declared, stack);
+    const plan = await connectMachines(declared, stack);
     stack.narrowTo(location);
     const page = planBuilds(site, plan)?.url ?? "";
     const route = routeToMembers(listServices(plan).filter(({ host }) => host === site.workloads.builds?.store.host));

@@ -26,7 +26,7 @@ import { routeToOthers } from "../../site/plan/routes";
 import { schedulerServer } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
-import { connectBastion } from "../../stack/connections";
+import { connectMachines } from "../../stack/connections";
 import { planDeclaredWork } from "../../stack/declaredWork";
 import { ExcerptStack } from "../../stack/excerptStack";
 import { requirePlan, type StackLocation } from "../../stack/location";
@@ -138,7 +138,7 @@ export async function showStatus({
     );
     requireAddresses(declared, location);
     if (site.openstack !== undefined) Object.assign(process.env, prepareCloudVariables(location, "preview"));
-    const plan = await connectBastion(declared, state);
+    const plan = await connectMachines(declared, state);
     if (period !== undefined) {
         const report = await readCoreHours(plan, period);
         process.stdout.write(`${json ? JSON.stringify(report, undefined, 2) : formatCoreHours(report)}\n`);

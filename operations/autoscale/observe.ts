@@ -20,7 +20,7 @@ import type { SiteConfig } from "../../site/schema";
 import { serviceKinds } from "../../site/serviceKinds";
 import type { DeclaredFramework } from "../../site/workloads/needs";
 import { listNeeds, listParts } from "../../site/workloads/workload";
-import { connectBastion } from "../../stack/connections";
+import { connectMachines } from "../../stack/connections";
 import { planStack, type StackLocation } from "../../stack/location";
 import { readPlacedSite } from "../../stack/placedSite";
 import { PulumiStack } from "../../stack/pulumiStack";
@@ -198,7 +198,7 @@ export async function connectToSite({ stack: name, folder }: StackLocation): Pro
     const stack = new PulumiStack(folder, name);
     const { plan: declared, site } = await readPlacedSite(planStack(name, folder), { stack: name, folder });
     const authorities = declared.certificates && (await stack.readOutputs()).authorities;
-    const plan = await connectBastion(
+    const plan = await connectMachines(
         authorities === undefined ? declared : withAuthorities(declared, authorities),
         stack,
     );

@@ -9,7 +9,7 @@ import { listServices } from "../../site/plan/services";
 import type { ServerPlan, SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { hasPlaceholder } from "../../site/unknownValues";
-import { completeConnections, connectBastion } from "../../stack/connections";
+import { completeConnections, connectMachines } from "../../stack/connections";
 import { planDeclaredWork } from "../../stack/declaredWork";
 import { ExcerptStack } from "../../stack/excerptStack";
 import type { HeadStart } from "../../stack/headStart";
@@ -69,7 +69,7 @@ export async function openSite(options: SiteOptions, query?: string): Promise<Op
         if (present.instances.length === 0) return hosts;
         return completeConnections(hosts, (await state.exportState())?.resources ?? []);
     };
-    return { location, state, site, declared, plan: await connectBastion(present, state), listHosts };
+    return { location, state, site, declared, plan: await connectMachines(present, state), listHosts };
 }
 
 /**

@@ -11,7 +11,7 @@ import { pulumiMesos } from "../runCommandLine";
 
 // A stack file may not give a host a loopback address, so the plan gets it here.
 jest.mock("../../../../stack/connections", () => ({
-    connectBastion: (plan: SitePlan): unknown =>
+    connectMachines: (plan: SitePlan): unknown =>
         JSON.parse(JSON.stringify(plan).replaceAll("store1.invalid", "127.0.0.1")),
 }));
 
