@@ -45,8 +45,7 @@ const findPackage = (start: string): string =>
     join(REPOSITORY, readdirSync(REPOSITORY).find((name) => name.startsWith(start)) ?? start);
 const listCopies = (): string[] => readdirSync(STORE).filter((name) => name.includes("-program-"));
 
-async function replaceHosts(): Promise<void> {
-    for (const host of [SERVER, WORKER]) await lab("remove", host);
+async function addHosts(): Promise<void> {
     await lab("add", SERVER);
     await lab("add", WORKER, "--os", "el9");
 }
@@ -84,7 +83,7 @@ async function declareSite(): Promise<void> {
 beforeAll(async () => {
     declare();
     await destroy();
-    await replaceHosts();
+    await addHosts();
     await once(publisher.listen(0, BRIDGE), "listening");
     await serveKey(SERVER);
     await registry.start();
@@ -121,7 +120,8 @@ test("the next backup adds only what is missing, and has the original packages",
 
 test("restore rebuilds the site without any of its sources", async () => {
     isGone = true;
-    await replaceHosts();
+    for (const host of [SERVER, WORKER]) await lab("remove", host);
+    await addHosts();
     await forgetStack();
     expect(await succeeds("restore", "-i", KEY)).not.toContain("will need the source");
     // The lab's own repository, which stands for Debian's, has Mesos too.
