@@ -101,6 +101,13 @@ class Client {
         return this.updates.filter(({ task_id: id }) => id.value === task).map(({ state }) => state);
     }
 
+    /** Mesos may first repeat an update that was not acknowledged in time. @param skipped the number of earlier updates */
+    public async learnsThatItRuns(task: string, skipped = 0): Promise<void> {
+        const isAnswer = ({ task_id: id, state, reason }: TaskStatus): boolean =>
+            id.value === task && state === "TASK_RUNNING" && reason === "REASON_RECONCILIATION";
+        await eventually(`a reconciliation finds ${task}`, () => this.updates.slice(skipped).find(isAnswer));
+    }
+
     public async reaches(task: string, state: string): Promise<TaskStatus> {
         return eventually(
             `${task} is ${state}`,
@@ -269,7 +276,7 @@ test("a framework that comes back under the id that ZooKeeper keeps finds its ta
     const after = await client(store);
     expect(after.scheduler.frameworkId).toBe(before.scheduler.frameworkId);
     // It knows of no task: implicit reconciliation tells it.
-    expect((await after.reaches("stays", "TASK_RUNNING")).reason).toBe("REASON_RECONCILIATION");
+    await after.learnsThatItRuns("stays");
     await after.scheduler.killTask("stays");
     await after.reaches("stays", "TASK_KILLED");
 });
@@ -284,10 +291,7 @@ test("after a failover the scheduler subscribes to the new leader and learns tha
     await healthy();
     await eventually("another subscription", () => (made.masters.length > 1 ? true : undefined));
     expect(made.masters[1]).not.toBe(made.masters[0]);
-    const answer = await eventually("the task's state at the new leader", () =>
-        made.updates.slice(heard).find(({ state }) => state === "TASK_RUNNING"),
-    );
-    expect(answer.reason).toBe("REASON_RECONCILIATION");
+    await made.learnsThatItRuns("lasting", heard);
 });
 
 test("what Mesos refuses is told in words: a wrong secret, a role that is not allowed, an id that has been torn down", async () => {
