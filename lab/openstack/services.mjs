@@ -77,6 +77,9 @@ export async function start(settings, service) {
   child.unref();
   if (!child.pid) throw new Failure(`${name} cannot be started: ${command.join(" ")}`);
   setPriority(child.pid, niceness);
+  // Where the kernel schedules each session as a group, only the group's niceness counts.
+  const group = `/proc/${child.pid}/autogroup`;
+  if (existsSync(group)) writeFileSync(group, String(niceness));
   writeFileSync(recordFile(settings, name), `${JSON.stringify({ pid: child.pid, began: processBegan(child.pid), stamp })}\n`);
   return true;
 }
