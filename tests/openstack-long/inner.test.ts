@@ -52,12 +52,16 @@ async function agent(): Promise<string> {
     const { operator } = await inner.outputs();
     // The password goes by standard input: a process list shows arguments.
     const ask = `curl -sf -K - http://${LEFT.head1}:5050/slaves <<'E'\nuser = "${operator.principal}:${operator.secret}"\nE\n`;
-    return eventually("the agent is active", async () => {
-        const text = await on("head1", ask).catch(() => "");
-        const { slaves = [] } = (text === "" ? {} : JSON.parse(text)) as { slaves?: { id: string; active: boolean }[] };
+    let answer = "";
+    const findActive = async (): Promise<string | undefined> => {
+        answer = await on("head1", ask).catch(String);
+        const { slaves = [] } = JSON.parse(answer.startsWith("{") ? answer : "{}") as {
+            slaves?: { id: string; active: boolean }[];
+        };
         const active = slaves.filter((one) => one.active);
         return active.length === 1 ? active[0]?.id : undefined;
-    });
+    };
+    return eventually("the agent is active", findActive, {}, () => answer);
 }
 
 function another(change: (site: CloudSite) => void): void {

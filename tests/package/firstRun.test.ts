@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { on } from "../e2e/support/hosts";
 import { readText, sendRequest } from "../../clients/http/request";
 import { eventually } from "../e2e/support/steps";
 import { Browser, browserProgram } from "../support/browser";
@@ -81,15 +82,16 @@ async function expectFirstWork(text: string): Promise<void> {
         await waitForPage("http://10.213.0.15:9180/status.json", /"state": ?"passed"/);
     });
 
-    test("the manual's makeflow command works on a host of the site", () => {
-        const { catalogs } = JSON.parse(
+    test("the manual's makeflow command works on a host of the site", async () => {
+        const { catalogs, password } = JSON.parse(
             mesos(site, "stack", "output", "-s", "lab", "--show-secrets", "--json", "workloads"),
-        ) as { catalogs: string[] };
+        ) as { catalogs: string[]; password: string };
+        await on(`${PREFIX}5`, "umask 077; cat >/root/password", password);
         const [line = ""] =
             /^.*makeflow -T wq -N .*$/m.exec(readFileSync(join(root, "docs", "workqueue.md"), "utf8")) ?? [];
         const makeflow = line
             .replace(/-C \S+/, `-C ${catalogs[0] ?? ""}`)
-            .replace("FILE", "/etc/mesos-campaign/production-dice-password");
+            .replace("FILE", "/root/password");
         const rules = String.raw`CORES=1\nMEMORY=100\nDISK=100\nout:\n\techo made >out\n`;
         const script = `cd $(mktemp -d) && printf '${rules}' >x.makeflow && export TCP_LOW_PORT=9200 && timeout 240 env ${makeflow} && cat out`;
         expect(mesos(site, "ssh", "-s", "lab", `${PREFIX}5`, script)).toMatch(/made\n$/);
