@@ -236,6 +236,10 @@ let registrations = 0;
 
 const readIfThere = (file: string): string | undefined => (existsSync(file) ? readFileSync(file, "utf8") : undefined);
 
+/** The name under which a host's agent registers. */
+const readHostname = (host: string): string =>
+    /^MESOS_HOSTNAME=(.+)$/m.exec(load(host).files["/etc/mesos/agent.env"]?.content ?? "")?.[1] ?? host;
+
 /** It registers again whenever somebody looks, unless it has a file `.ill`. The file `.resources` has its reservations and volumes. */
 function reportAgent(host: string): MesosAgent | undefined {
     if (existsSync(`${fileOf(host)}.ill`)) return undefined;
@@ -261,7 +265,8 @@ function reportFrameworks(mesos: FakeMesos): void {
 function connectMasters(listHosts: () => readonly string[]): HttpMesosClient {
     const mesos = new FakeMesos();
     mesos.intercept = (type) => {
-        if (type.includes("AGENT")) for (const host of listHosts()) mesos.agents[host] = reportAgent(host);
+        if (type.includes("AGENT"))
+            for (const host of listHosts()) mesos.agents[readHostname(host)] = reportAgent(host);
         else reportFrameworks(mesos);
     };
     mesos.onChange = (verb, id) => (verb === "reactivate" ? undefined : note(`${verb} ${id}`));

@@ -74,7 +74,9 @@ describe("assigned addresses", () => {
             register.mockRestore();
             return request?.getObject()?.toJavaScript()["files"] as Record<string, unknown>;
         };
-        const known = Object.entries(await readFiles(true)).filter(([, file]) => !JSON.stringify(file).includes(UNKNOWN));
+        const known = Object.entries(await readFiles(true)).filter(
+            ([, file]) => !JSON.stringify(file).includes(UNKNOWN),
+        );
         expect(known.map(([path]) => path)).toContain("/etc/mesos/agent-credential.json");
         expect(await readFiles(false)).toMatchObject(Object.fromEntries(known));
     });

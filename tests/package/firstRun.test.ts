@@ -89,9 +89,7 @@ async function expectFirstWork(text: string): Promise<void> {
         await on(`${PREFIX}5`, "umask 077; cat >/root/password", password);
         const [line = ""] =
             /^.*makeflow -T wq -N .*$/m.exec(readFileSync(join(root, "docs", "workqueue.md"), "utf8")) ?? [];
-        const makeflow = line
-            .replace(/-C \S+/, `-C ${catalogs[0] ?? ""}`)
-            .replace("FILE", "/root/password");
+        const makeflow = line.replace(/-C \S+/, `-C ${catalogs[0] ?? ""}`).replace("FILE", "/root/password");
         const rules = String.raw`CORES=1\nMEMORY=100\nDISK=100\nout:\n\techo made >out\n`;
         const script = `cd $(mktemp -d) && printf '${rules}' >x.makeflow && export TCP_LOW_PORT=9200 && timeout 240 env ${makeflow} && cat out`;
         expect(mesos(site, "ssh", "-s", "lab", `${PREFIX}5`, script)).toMatch(/made\n$/);
