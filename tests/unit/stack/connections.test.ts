@@ -19,7 +19,9 @@ test("without a bastion, every service on a machine gets its host keys, and noth
         inputs: { host, connection: { ...connection, address: "192.0.2.1" } },
         outputs: { hostKeys: [`ssh-ed25519 ${host}`] },
     }));
-    const connected = await connectMachines(plan, { exportState: () => Promise.resolve({ resources }) });
+    const connected = await connectMachines(plan, {
+        exportState: () => Promise.resolve({ text: "", pending: [], resources }),
+    });
 
     const machines = plan.instances.map(({ host }) => host);
     const expected = listServices(plan).map((spec) =>
