@@ -3,6 +3,7 @@ import { formatIssues, planSite, type SitePlan } from "../../../site";
 import { loadStack } from "../../../site/load";
 import { listServices } from "../../../site/plan/services";
 import { connectMachines } from "../../../stack/connections";
+import type { StackState } from "../../../stack/pulumiStack";
 import "../../../workloads";
 
 function planModel(): SitePlan {
@@ -19,9 +20,8 @@ test("without a bastion, every service on a machine gets its host keys, and noth
         inputs: { host, connection: { ...connection, address: "192.0.2.1" } },
         outputs: { hostKeys: [`ssh-ed25519 ${host}`] },
     }));
-    const connected = await connectMachines(plan, {
-        exportState: () => Promise.resolve({ text: "", pending: [], resources }),
-    });
+    const state = { resources } as unknown as StackState;
+    const connected = await connectMachines(plan, { exportState: () => Promise.resolve(state) });
 
     const machines = plan.instances.map(({ host }) => host);
     const expected = listServices(plan).map((spec) =>
