@@ -104,9 +104,15 @@ class Restore:
             shutil.rmtree(folder, ignore_errors=True)
         try:
             damaged = self.repository.restore(self.snapshot["id"], target, list_sparse(self.snapshot["tags"]))
+            # Debian 11's restic reports files as damaged when the disk is full. Their list then finds no room either.
+            if damaged:
+                self.set_damaged_aside(target, damaged)
         except (StoreError, OSError) as error:
             # A failure of SFTP is the store's.
             if is_full(error) and "SSH_FX" not in str(error):
+                shutil.rmtree(f"{self.spare}/damaged", ignore_errors=True)
+                with contextlib.suppress(FileNotFoundError):
+                    os.remove(f"{self.spare}/damaged.txt")
                 raise ValueError(f"the snapshot does not fit on the disk of {self.path}; {ROOM_FIX}") from error
             raise
         if not damaged:
@@ -117,7 +123,6 @@ class Restore:
                     "choose another snapshot with --at"
                 )
             return
-        self.set_damaged_aside(target, damaged)
         if not self.request.get("acceptsDamage"):
             os.rename(target, incomplete)
             consent = f"{self.settings['cluster']}:data:{self.settings['name']}@{self.settings['host']}"
