@@ -19,7 +19,7 @@ function mapConnections<T>(value: T, change: (host: ConnectedHost) => Connection
     return copy as T;
 }
 
-/** With their host keys, by host. */
+/** The connections to the state's machines, with their host keys, by host name. */
 function readMachines(resources: readonly StateResource[]): Map<string, Connection> {
     const machines = new Map<string, Connection>();
     for (const { type, inputs, outputs } of resources) {

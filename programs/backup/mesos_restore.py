@@ -104,7 +104,7 @@ class Restore:
             shutil.rmtree(folder, ignore_errors=True)
         try:
             damaged = self.repository.restore(self.snapshot["id"], target, list_sparse(self.snapshot["tags"]))
-            # Debian 11's restic reports files as damaged when the disk is full. Their list then finds no room either.
+            # On a full disk, Debian 11's restic only reports damaged files. Writing their list reveals the cause.
             if damaged:
                 self.set_damaged_aside(target, damaged)
         except (StoreError, OSError) as error:

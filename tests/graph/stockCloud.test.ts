@@ -64,7 +64,7 @@ describe("assigned addresses", () => {
         expect(printed()).toContain('OpenStack will assign an address to w4; that changes files on m2"');
     });
 
-    test("a preview knows only those contents of a new host's files that the run then gives it", async () => {
+    test("the files that a preview shows for a new host are those that it gets", async () => {
         const site = assigned({ pool: { hosts: ["w[1-4]"] } });
         const hosts = { ...site.hosts, w4: site.hosts["w[1-3]"] };
         const readFiles = async (isPreview: boolean) => {

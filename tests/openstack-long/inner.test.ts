@@ -61,7 +61,7 @@ async function agent(): Promise<string> {
         const active = slaves.filter((one) => one.active);
         return active.length === 1 ? active[0]?.id : undefined;
     };
-    // Mesos also gives up an agent that returns just after its last missed ping. The agent notices that after 75 s.
+    // If an agent returns just after its last missed ping, Mesos still marks it unreachable. It registers again after 75 s.
     return eventually("the agent is active", findActive, { timeoutSec: 120 }, () => answer);
 }
 
