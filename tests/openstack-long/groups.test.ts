@@ -1,5 +1,8 @@
 /** Security groups within Neutron's stock quotas. */
 import { join } from "node:path";
+import { formatIssues, planSite } from "../../site";
+import { loadStack } from "../../site/load";
+import "../../workloads";
 import { ROOT } from "../e2e/support/places";
 import { eventually } from "../e2e/support/steps";
 import { emptyProjects, expectNoOrphans, holdings, type Holdings, openstack } from "../openstack/support/cloud";
@@ -7,9 +10,18 @@ import { openSession } from "../openstack/support/mishaps";
 import { addressOf, on } from "../openstack/support/site";
 import { hybrid, Stack } from "../openstack/support/stack";
 
+const MODEL = join(ROOT, "Pulumi.prod.yaml");
+
+/** Of the file itself: the test's changes for the lab must not make it easier to fit. */
+function countModelRules(): number {
+    const planned = planSite(loadStack(MODEL).config);
+    if ("issues" in planned) throw new Error(formatIssues(planned.issues));
+    return planned.plan.openstack?.securityGroups.flatMap(({ rules }) => rules).length ?? 0;
+}
+
 test("the model site's groups, rules and ports fit the stock quotas of two projects", async () => {
     await emptyProjects();
-    const model = new Stack("model", join(ROOT, "Pulumi.prod.yaml"));
+    const model = new Stack("model", MODEL);
     model.declare((site) => {
         site.openstack["projects"] = { mesos: { cloud: "lab-one" }, tests: { cloud: "lab-two" } };
         site.openstack["networks"] = { campus: { name: "provider", cidr: "10.77.0.0/24" } };
@@ -50,8 +62,7 @@ test("the model site's groups, rules and ports fit the stock quotas of two proje
     if (code !== 0) throw new Error(text);
     const projects = JSON.parse(await openstack("list", "lab-one", "lab-two")) as Holdings[];
     expect(projects.map(({ securityGroups }) => securityGroups.length)).toEqual([10, 4]);
-    // As many as for the file itself, in tests/unit/site/securityRules.test.ts.
-    expect((await model.idsInState()).get("networking/secGroupRule:SecGroupRule")).toHaveLength(60 + 34);
+    expect((await model.idsInState()).get("networking/secGroupRule:SecGroupRule")).toHaveLength(countModelRules());
     await expectNoOrphans(model);
 });
 
