@@ -1,9 +1,9 @@
-/** A week of the model site in compressed time, on Mesos' real allocator, with this commit's scheduling code and with a release's. */
+/** A week of the model site in compressed time, on Mesos' real allocator, with workers that yield and with workers that do not. */
 import { execFileSync } from "node:child_process";
-import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ConcurrencyLimit } from "../../../common/concurrencyLimit";
-import { bundle, measure, note, type PartResult, projectDir, RELEASE, round, scratch } from "../lib.mjs";
+import { bundle, measure, note, type PartResult, projectDir, round, scratch } from "../lib.mjs";
 import { EXPIRY_SEC, HOUR, LARGE_VALIDATION_SEC, SECOND_PRODUCTION_SEC } from "./load";
 import type { Scenario } from "./play";
 import { averageCores, plotWeeks } from "./plot";
@@ -13,8 +13,6 @@ const SEEDS = process.env["PULUMI_MESOS_SEED"] === undefined ? [1, 2, 3] : [Numb
 const JOB_HOURS = [6, 1];
 /** Simulated time does not depend on the machine's load. */
 const SIDE_BY_SIDE = 2;
-const UNKNOWN_TO_RELEASE = { filling: undefined, queues: undefined, agentKinds: undefined };
-const PLAY = "tests/bench/week/play.ts";
 
 const START = `ip link set lo up
 LIBPROCESS_NUM_WORKER_THREADS=2 GLOG_minloglevel=2 "$0" --ip=127.0.0.1 --hostname=127.0.0.1 --registry=in_memory --work_dir=. --logging_level=ERROR \\
@@ -27,17 +25,6 @@ function unpackMaster(): string {
     const packages = execFileSync(process.execPath, ["lab/mesos.mjs"], { cwd: projectDir, encoding: "utf8" });
     execFileSync("dpkg-deb", ["--extract", packages.trim().split("\n").at(-1) ?? "", dir]);
     return join(dir, "usr/sbin/mesos-master");
-}
-
-/** The same simulation around the release's tracker. */
-function bundleRelease(): string {
-    const dir = scratch("release");
-    for (const folder of ["tests/bench/week", "programs", "clients", "common"])
-        cpSync(join(projectDir, folder), join(dir, folder), { recursive: true });
-    const unpack =
-        'git archive "$0" workloads/workQueue programs/service | tar xC "$1" && ln -s "$PWD/node_modules" "$1"';
-    execFileSync("sh", ["-c", unpack, RELEASE, dir], { cwd: projectDir });
-    return bundle(join(dir, PLAY), join(dir, "play.js"));
 }
 
 async function playWeek(master: string, program: string, scenario: Scenario): Promise<Tally> {
@@ -106,21 +93,15 @@ export async function measurePart(): Promise<PartResult> {
         execFileSync(process.execPath, [reader, join(projectDir, "Pulumi.prod.yaml")], { encoding: "utf8" }),
     ) as Scenario;
     rmSync(reader);
-    const sides = [
-        { commit: "this one", program: bundle(PLAY, join(dir, "play.js")), yields: true, settings: model.settings },
-        {
-            commit: RELEASE,
-            program: bundleRelease(),
-            yields: false,
-            settings: { ...model.settings, ...UNKNOWN_TO_RELEASE },
-        },
-    ];
+    const program = bundle("tests/bench/week/play.ts", join(dir, "play.js"));
     const [master, limit] = [unpackMaster(), new ConcurrencyLimit(SIDE_BY_SIDE)];
-    const cases = sides.flatMap((side) =>
-        SEEDS.flatMap((seed) => JOB_HOURS.map((hours) => ({ ...side, hours, seed }))),
-    );
+    const cases = [
+        ...SEEDS.flatMap((seed) => JOB_HOURS.map((hours) => ({ yields: true, hours, seed }))),
+        ...JOB_HOURS.map((hours) => ({ yields: false, hours, seed: SEEDS[0] ?? 1 })),
+    ];
     const weeks = await Promise.all(
-        cases.map(async ({ commit, program, yields, settings, hours, seed }) => {
+        cases.map(async ({ yields, hours, seed }) => {
+            const settings = yields ? model.settings : { ...model.settings, filling: undefined };
             const scenario = { ...model, settings, yields, seed, jobSec: hours * HOUR };
             const tally = await limit.run(() => playWeek(master, program, scenario));
             const figures = evaluate(tally, scenario);
@@ -132,7 +113,7 @@ export async function measurePart(): Promise<PartResult> {
                 round(evicted, 2),
                 round(drained, 2),
             ];
-            const row = [commit, hours, seed, ...counts, round(productions), round(roles)];
+            const row = [yields ? "yes" : "no", hours, seed, ...counts, round(productions), round(roles)];
             note(`week: ${row.join(", ")}`);
             return { yields, figures, row, samples: tally.samples };
         }),
@@ -144,7 +125,7 @@ export async function measurePart(): Promise<PartResult> {
     };
     writeFileSync(join(projectDir, "docs", "week.svg"), plotWeeks(panels));
     const head = [
-        "commit",
+        "workers yield",
         "job h",
         "seed",
         "at work %",
@@ -159,7 +140,8 @@ export async function measurePart(): Promise<PartResult> {
         goals: judgeWorst(weeks.filter(({ yields }) => yields).map(({ figures }) => figures)),
         tables: [{ title: "Each week; the goals are judged by the worst", head, rows: weeks.map(({ row }) => row) }],
         notes: [
-            `Both commits have today's pools, quotas, weights and lifeSec. ${RELEASE} does not know \`filling\`.`,
+            "Both sides have the model's pools, quotas, weights and lifeSec. Where workers do not yield, a drain kills them at once.",
+            "As on Mesos' real executors, a worker that is asked to leave finishes its job. An evicted worker's room is offered again after 15 s at the earliest; a real executor ends within 5 s.",
             "Agents, jobs, the drain and the other schedulers are simulated. A worker runs one job at a time, so lifeSec loses nothing on either side.",
             "Shares are means over the third job length after the second production, or the large validation, has begun.",
         ],

@@ -16,7 +16,7 @@ type Amounts = { readonly cpus?: number; readonly memMiB?: number };
 export interface Scenario {
     readonly seed: number;
     readonly jobSec: number;
-    /** False for a release in which workers do not yield, and a drain kills at once. */
+    /** If false, workers get no notices, and a drain kills them at once. */
     readonly yields: boolean;
     readonly agents: readonly AgentShape[];
     readonly quotas: Readonly<Record<string, { readonly guarantees?: Amounts; readonly limits?: Amounts }>>;
