@@ -41,7 +41,8 @@ def walk(root: str, exclude: List[str]) -> Iterator[Tuple[str, os.stat_result]]:
             if stat.S_ISDIR(status.st_mode) and status.st_dev == device:
                 children = (os.path.join(path, name) for name in os.listdir(os.path.join(root, path)))
                 pending += [one for one in children if not any(matches(each, one.split("/")) for each in patterns)]
-            else:
+            # restic does not save sockets.
+            elif not stat.S_ISSOCK(status.st_mode):
                 yield path, status
 
 

@@ -3,6 +3,7 @@
 import json
 import os
 import pwd
+import stat
 import subprocess
 from pathlib import Path
 from typing import Any, List
@@ -169,6 +170,16 @@ def test_a_file_system_below_the_directory_is_named_and_makes_no_empty_snapshot(
     host.write("two")
     host.restore(snapshot)
     assert read_tree(host.data) == {"rows": "one", "sub/disk/rows": "mounted"}
+
+
+def test_a_socket_alone_makes_no_snapshot(site: DataSite) -> None:
+    host = site.deploy_one()
+    snapshot = host.save("one")
+    (host.data / "rows").unlink()
+    os.mknod(host.data / "socket", stat.S_IFSOCK)
+    with raises_failure("is missing or empty"):
+        host.run("save")
+    assert host.list_snapshots() == [snapshot]
 
 
 def test_a_snapshot_without_its_files_replaces_nothing(site: DataSite) -> None:
