@@ -9,7 +9,7 @@ import { openSession } from "../openstack/support/mishaps";
 import { addressOf, on } from "../openstack/support/site";
 import { HYBRID, newKey } from "../openstack/support/stack";
 
-const { folder, workAs, tryCommand, run, edit } = useCampus();
+const { folder, workAs, start, tryCommand, run, edit } = useCampus();
 const AGE_KEY = join(folder, "age.key");
 const SSH_KEY = join(HYBRID, "id_ed25519");
 
@@ -67,14 +67,25 @@ test("the verbs find the hosts at their assigned addresses", async () => {
     expect(await run("logs", "mesos3")).toMatch(/zookeeper|master/i);
 });
 
-test("a colleague adds a worker, exactly as previewed and without a new rule", async () => {
-    workAs("lab-one-colleague");
-    const rules = await countRules();
-    edit({ "hosts.vm3": { kind: "openstack", flavor: "m1.medium", zone: "az3" }, "pools.virtual.hosts": ["vm[1-3]"] });
-    expect(await run("preview", "--save-plan", "plan.json")).toContain("OpenStack will assign an address to vm3;");
-    await run("up", "--yes", "--skip-preview", "--plan", "plan.json");
-    expect(await countRules()).toBe(rules);
-    expect(await run("status")).toContain("vm3");
+test("a colleague adds a worker, exactly as previewed and without a new rule; a running status sees it", async () => {
+    const watch = start("status", "--watch", "5");
+    try {
+        await watch.says(/^healthy$/m);
+        workAs("lab-one-colleague");
+        const rules = await countRules();
+        edit({
+            "hosts.vm3": { kind: "openstack", flavor: "m1.medium", zone: "az3" },
+            "pools.virtual.hosts": ["vm[1-3]"],
+        });
+        expect(await run("preview", "--save-plan", "plan.json")).toContain("OpenStack will assign an address to vm3;");
+        await run("up", "--yes", "--skip-preview", "--plan", "plan.json");
+        expect(await countRules()).toBe(rules);
+        await holdings();
+        await watch.says(new RegExp(`vm3 +${addressOf("vm3")} .*active[^]*^healthy$`, "m"));
+    } finally {
+        process.kill(watch.pid, "SIGINT");
+        await watch.ended;
+    }
 });
 
 test("the colleague replaces the worker's image, but not with somebody else's key pair; the machine keeps its port", async () => {

@@ -7,11 +7,13 @@ const KEEP_MS = 60_000;
 
 type Resources = Promise<readonly RecordedResource[] | undefined>;
 
+export type StateReader = () => Resources;
+
 /**
  * @param first for the first round
  * @returns a function that gives undefined when the state cannot be read, which the reading of the stack's outputs reports
  */
-export function createStateReader(stack: Pick<PulumiStack, "exportState">, first = stack): () => Resources {
+export function createStateReader(stack: Pick<PulumiStack, "exportState">, first = stack): StateReader {
     const read = async (source: typeof stack): Resources => {
         const state = await source.exportState();
         return state === undefined ? [] : parseExport(state.text);
@@ -24,5 +26,29 @@ export function createStateReader(stack: Pick<PulumiStack, "exportState">, first
                 untilMs: Date.now() + KEEP_MS,
             };
         return last.resources;
+    };
+}
+
+/** It differs after each run that has created, changed or deleted a resource, whatever the clock of that run's machine says. */
+async function readVersion(readState: StateReader): Promise<string | undefined> {
+    return (await readState())?.map(({ modified }) => modified).join();
+}
+
+/**
+ * Keeps something that was derived from the state up to date.
+ *
+ * @returns a function that gives the latest one. If `open` fails, perhaps because the stack file is being edited, the next call tries again.
+ */
+export async function followState<T extends { readonly readState: StateReader }>(
+    first: T,
+    open: () => Promise<T>,
+): Promise<(isOutdated: boolean) => Promise<T>> {
+    let latest = first;
+    let version = await readVersion(first.readState);
+    return async (isOutdated) => {
+        const present = (await readVersion(latest.readState)) ?? version;
+        const opened = isOutdated || present !== version ? await open().catch(() => undefined) : undefined;
+        if (opened !== undefined) [latest, version] = [opened, await readVersion(opened.readState)];
+        return latest;
     };
 }

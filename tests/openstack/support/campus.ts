@@ -18,12 +18,14 @@ function workAs(user: string): void {
     writeFileSync(join(folder, "clouds.yaml"), stringify({ clouds: { campus: clouds[user] } }), { mode: 0o600 });
 }
 
-function tryCommand(...args: string[]): Promise<Result> {
+function start(...args: string[]): Running {
     tell(`pulumi-mesos ${args.join(" ")}`);
     const env = { ...process.env, PULUMI_MESOS_STATE: join(folder, ".state"), NO_COLOR: "1" };
     const all = [join(copyDir(), "bin", "pulumi-mesos.js"), ...args];
-    return new Running("pulumi-mesos", process.execPath, all, { cwd: folder, env, timeoutSec: COMMAND_SEC }).ended;
+    return new Running("pulumi-mesos", process.execPath, all, { cwd: folder, env, timeoutSec: COMMAND_SEC });
 }
+
+const tryCommand = (...args: string[]): Promise<Result> => start(...args).ended;
 
 async function run(...args: string[]): Promise<string> {
     const { code, text } = await tryCommand(...args);
@@ -54,5 +56,5 @@ export function useCampus() {
 
     beforeEach(() => tell(`▸ ${expect.getState().currentTestName ?? ""}`));
 
-    return { folder, workAs, tryCommand, run, edit };
+    return { folder, workAs, start, tryCommand, run, edit };
 }
