@@ -7,6 +7,9 @@ The files of this folder need only the standard library of Python 3.6, which EL 
 The request says what should be on the host. The plugin decides which host is changed when.
 """
 import base64
+import contextlib
+import fcntl
+import grp
 import os
 import shutil
 import tempfile
@@ -22,6 +25,9 @@ from host_packages import has_node, is_artifact_installed, package_manager, pack
 from host_restored import list_restored
 from host_units import apply_units, find_rivals, is_stale, read_stamp, remove_unit, set_aside, settled_state, stop_rival, take_over, unit_states
 from host_volume import mount_volume, release_volume, volume_state
+
+# See lckpwdf(3).
+ACCOUNTS_LOCK = "/etc/.pwd.lock"
 
 
 def existing_parent(path):
@@ -107,6 +113,25 @@ def apply_users(users, changes):
         changes.append("user %s created" % user["name"])
 
 
+def has_group(name):
+    try:
+        grp.getgrnam(name)
+    except KeyError:
+        return False
+    return True
+
+
+def require_groups(request):
+    """Another service of the host may be creating a user just now, and useradd writes the user before its group."""
+    for name in sorted({want["group"] for kind in ("directories", "files") for want in request.get(kind, {}).values()}):
+        if has_group(name):
+            continue
+        with contextlib.suppress(FileNotFoundError), open(ACCOUNTS_LOCK) as lock:
+            fcntl.lockf(lock, fcntl.LOCK_SH)
+        if not has_group(name):
+            raise RuntimeError("the user %s has no group of the same name; run: groupadd --system %s && usermod --gid %s %s" % ((name,) * 4))
+
+
 def hand_over(path, owner):
     """A service that gets another user keeps its data. Root's directories may contain anything, and are left alone."""
     former = os.stat(path).st_uid if os.path.isdir(path) else 0
@@ -141,6 +166,7 @@ def apply_files(request, changes):
     if missing:
         raise RuntimeError("%s is not mounted; mount it, or remove it from /etc/fstab" % missing[0])
     apply_users(request.get("users", []), changes)
+    require_groups(request)
     for path, want in sorted(request.get("directories", {}).items()):
         wanted = {key: want[key] for key in ("mode", "owner", "group")}
         if not os.path.isdir(path) or permissions(path) != wanted:

@@ -3,6 +3,7 @@
 import os
 import pwd
 import subprocess
+import sys
 from pathlib import Path
 from typing import Dict, List, Optional
 
@@ -191,6 +192,28 @@ def test_a_missing_user_is_created_unless_that_fails(commands: Commands) -> None
     commands.fail("useradd", "UID 987 is not unique")
     with pytest.raises(RuntimeError, match="not unique"):
         apply_users([{"name": "no-such-user", "uid": 987}], changes)
+
+
+def test_a_service_waits_for_the_group_of_a_user_that_another_one_is_creating(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("host_state.ACCOUNTS_LOCK", "accounts.lock")
+    monkeypatch.setattr("host_state.has_group", lambda _: os.path.exists("group"))
+    useradd = (
+        "import fcntl, time; lock = open('accounts.lock', 'w'); fcntl.lockf(lock, fcntl.LOCK_EX);"
+        "print(flush=True); time.sleep(0.3); open('group', 'w')"
+    )
+    with subprocess.Popen([sys.executable, "-c", useradd], stdout=subprocess.PIPE) as process:
+        assert process.stdout is not None
+        process.stdout.readline()
+        converge(plan(), "files")
+    assert read_conf() == "one"
+
+
+def test_a_user_without_a_group_of_its_name_is_refused_before_any_file_is_written() -> None:
+    request = plan()
+    request["directories"][os.path.abspath("work")]["group"] = "no-such-group"
+    with pytest.raises(RuntimeError, match="groupadd --system no-such-group"):
+        converge(request, "files")
+    assert not os.path.exists("work")
 
 
 @pytest.mark.parametrize(
