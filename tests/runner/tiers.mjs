@@ -52,6 +52,8 @@ async function withoutLab(run, work) {
 /** One package for all suites. The script `prepare` would rewrite the bundles while other tiers use them. */
 async function withPackage(run, work) {
     await ensureBundle();
+    // For gitlab-ci-local.
+    await ensurePackages([{ command: "rsync", package: "rsync" }]);
     const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-packed-"));
     try {
         const isPacked =
