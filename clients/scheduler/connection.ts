@@ -66,12 +66,12 @@ export class MasterConnection {
      */
     public sendCall(streamId: string, call: Call & { readonly framework_id: unknown }): Promise<MasterResponse> {
         const { callTimeoutMs = 10_000 } = this.options;
-        const text = JSON.stringify(call);
-        const headers = { "Mesos-Stream-Id": streamId, "Content-Length": Buffer.byteLength(text) };
         return new Promise((resolve) => {
-            const request = this.createRequest(headers, this.agents[this.protocol]);
-            // From its turn on the connection, which need not be a socket with time limits of its own.
+            const request = this.createRequest({ "Mesos-Stream-Id": streamId }, this.agents[this.protocol]);
             request.once("socket", () => {
+                // Only now, because hundreds of large launches may be waiting for their turn.
+                request.end(JSON.stringify(call));
+                // The connection need not be a socket with time limits of its own.
                 const timer = setTimeout(
                     () => request.destroy(new Error(`no answer within ${callTimeoutMs} ms`)),
                     callTimeoutMs,
@@ -82,7 +82,6 @@ export class MasterConnection {
             request.on("close", () => this.pendingCalls.delete(request));
             request.on("error", (error) => resolve({ status: 0, body: error.message }));
             request.on("response", (response) => void readResponse(response).then(resolve));
-            request.end(text);
         });
     }
 

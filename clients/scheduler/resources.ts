@@ -109,6 +109,9 @@ function updateReservation({ role, ...resource }: Resource): Resource {
 function additionKey(resource: Resource): string {
     const { name, type, reservations = [], allocation_info: allocation, disk, provider_id: provider } = resource;
     const flags = [resource.revocable !== undefined, resource.shared !== undefined];
+    // The common case, which runs many times for each offer.
+    if (reservations.length === 0 && disk === undefined && provider === undefined && !flags.includes(true))
+        return `${type} ${allocation?.role ?? ""} ${name}`;
     return stableText([name, type, reservations, allocation?.role, disk, provider, ...flags] as Json);
 }
 

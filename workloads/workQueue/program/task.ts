@@ -101,8 +101,15 @@ const CONSTANTS = Object.entries({
     HUNG_STATUS,
     NO_PASSWORD_STATUS,
 }).map(([name, value]) => `${name}=${quoteForShell(String(value))}`);
-const MESOS_TASK = compact(mesosTaskScript);
 const SUPERVISOR = compact([...CONSTANTS, watchdogsScript, supervisorScript].join("\n"));
+
+function formatScripts(noSetsidStatus: string): string {
+    const mesosTask = `NO_SETSID_STATUS=${noSetsidStatus}\n${compact(mesosTaskScript)}`;
+    return ["exec", "/bin/sh", "-c", mesosTask, "work-queue-worker", SUPERVISOR].map(quoteForShell).join(" ");
+}
+
+/** The start of a worker's command. It is long, so it is quoted only once. */
+const SCRIPTS = { finishing: formatScripts(String(NO_SETSID_STATUS)), other: formatScripts("") };
 
 /** Seconds after which a worker takes no further tasks: a little less than allowed, so that workers do not all exit at once. */
 export function workerLifeSec(id: string, lifeSec: number): number {
@@ -167,15 +174,9 @@ export function describeWorkerTask(
     const workspace = system === "TaskVine" ? "workspace" : ".";
     const incompatible = manager === undefined ? "" : incompatibleReleases(manager).join(" ");
     const life = config.lifeSec === undefined ? "" : String(workerLifeSec(id, config.lifeSec));
-    const canFinish = parseWorkerId(id)?.canFinish === true;
+    const scripts = parseWorkerId(id)?.canFinish === true ? SCRIPTS.finishing : SCRIPTS.other;
     const words = [
-        ...[
-            "/bin/sh",
-            "-c",
-            `NO_SETSID_STATUS=${canFinish ? NO_SETSID_STATUS : ""}\n${MESOS_TASK}`,
-            "work-queue-worker",
-        ],
-        ...[SUPERVISOR, life, workspace, incompatible, String(size.memMiB), String(size.diskMiB)],
+        ...[life, workspace, incompatible, String(size.memMiB), String(size.diskMiB)],
         ...[String(config.idleSec + HUNG_SEC + Math.ceil(delaySec)), String(delaySec), own?.passwordFileOnAgents ?? ""],
         ...workerArguments(project, size, config, manager),
     ];
@@ -184,7 +185,7 @@ export function describeWorkerTask(
         command: {
             // Without a shell, Docker's containerizer would append the words to the image's entry point (src/docker/docker.cpp).
             shell: true,
-            value: `exec ${words.map(quoteForShell).join(" ")}`,
+            value: `${scripts} ${words.map(quoteForShell).join(" ")}`,
             user: config.user,
             environment: { variables: [...environmentVariables(config, project, password), NOTICE_SETTINGS.variable] },
         },
