@@ -1,4 +1,5 @@
 /** The work that is out of reach. Marathon and Metronome go on counting it for minutes, or for ever, so the leading master is asked. */
+import { agentRequests } from "../../../clients/mesos/agentTasks";
 import { findOwner } from "../../../clients/mesos/taskOwner";
 import { isEndedState } from "../../../clients/mesos/tasks";
 import { groupBy } from "../../../common/groupBy";
@@ -13,8 +14,9 @@ export type LostRuns = ReadonlyMap<string, string>;
 
 export const NONE_DOWN: FindDown = () => undefined;
 
-/** Beyond this, one long answer of the master is faster than many short ones. */
+/** Up to this many agents, or this share of a large site's, short answers about each are faster than the master's whole list. */
 const MAX_SINGLE_AGENTS = 20;
+const MAX_SINGLE_SHARE = 0.02;
 const LATEST_TASKS = 1000;
 
 /** Mesos also calls a drained agent inactive. */
@@ -58,10 +60,13 @@ export class Connections {
      */
     public static async read(servers: SiteServers, agentIds?: readonly string[]): Promise<Connections | undefined> {
         const ids = [...new Set(agentIds)];
-        const isFew = agentIds !== undefined && ids.length <= MAX_SINGLE_AGENTS;
+        const isFew =
+            agentIds !== undefined && ids.length <= Math.max(MAX_SINGLE_AGENTS, servers.agents.size * MAX_SINGLE_SHARE);
         const paths = isFew ? ids.map((id) => `/slaves?slave_id=${encodeURIComponent(id)}`) : ["/slaves"];
         try {
-            const lists = await Promise.all(paths.map((path) => servers.masters.readPath(path)));
+            const lists = await Promise.all(
+                paths.map((path) => agentRequests.run(() => servers.masters.readPath(path))),
+            );
             return new Connections(servers, lists.map(asObject));
         } catch {
             return undefined;

@@ -10,6 +10,7 @@ import { readRestarts } from "../../../operations/observe/status/restarts";
 import { SAMPLE_SIZE, sweepHosts } from "../../../operations/observe/sweep";
 import { TaskReader } from "../../../operations/observe/tasks/siteTasks";
 import { readTaskList } from "../../../operations/observe/tasks/taskList";
+import { Connections } from "../../../operations/observe/work/losses";
 import { runPython } from "../../../operations/rescue/hosts";
 import type { KeptProgram } from "../../../operations/rescue/manifest";
 import { surveyChanges } from "../../../operations/backup/keepPrograms";
@@ -124,6 +125,16 @@ test("the status asks every host, a limited number at a time", async () => {
 test("restarts are counted among the latest tasks", async () => {
     expect((await readRestarts(servers))?.get("/web")?.count).toBe(1);
     expect(master.requests.at(-1)).toBe("/tasks?framework_id=F&limit=5000");
+});
+
+test.each([
+    [50, 50],
+    [500, 1],
+])("the connections of %i of 5,000 agents take %i requests", async (count, requests) => {
+    const agents = new Map(Array.from({ length: 5000 }, (_, index) => [`w${index}`, {}]));
+    const ids = Array.from({ length: count }, (_, index) => `S${index}`);
+    await Connections.read({ agents, masters: servers.masters } as unknown as SiteServers, ids);
+    expect(master.requests.filter((request) => request.startsWith("/slaves"))).toHaveLength(requests);
 });
 
 describe("the tasks of a host", () => {
