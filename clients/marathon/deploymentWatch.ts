@@ -106,15 +106,15 @@ export class DeploymentWatch {
         return new Set((await this.client.listDeployments()).map(({ id }) => id));
     }
 
-    /** Waits for the next event, but not longer than the polling interval. */
-    private waitForEvent(): Promise<void> {
+    /** Waits for the next event, but not longer than the polling interval, or a share of it. */
+    private waitForEvent(share = 1): Promise<void> {
         return new Promise((resolve) => {
             const wakeUp = (): void => {
                 clearTimeout(timer);
                 this.wakeUps.delete(wakeUp);
                 resolve();
             };
-            const timer = setTimeout(wakeUp, this.pollMs);
+            const timer = setTimeout(wakeUp, this.pollMs * share);
             this.wakeUps.add(wakeUp);
         });
     }
@@ -161,7 +161,7 @@ export class DeploymentWatch {
         let lastProgress = "";
         let lastReadAt = 0;
         let unexpectedReads = 0;
-        let hasAnnounced = false;
+        let looksAtBalancers = 0;
         // A pod shows its last failure only until it starts again.
         let lastFailure: AppStatus["lastFailure"];
         const probation = new Probation(PROBATION_POLLS * this.pollMs);
@@ -199,10 +199,9 @@ export class DeploymentWatch {
                 const verdict = status && (await serving?.judge(status, isComplete));
                 const outcome = status && concludeServing(verdict, status, isComplete, isLate);
                 // The display keeps a resource's last message.
-                if (outcome?.kind === "done" && hasAnnounced) target.log("the load balancers serve it");
+                if (outcome?.kind === "done" && looksAtBalancers > 0) target.log("the load balancers serve it");
                 if (outcome !== undefined) return outcome;
-                if (isComplete && !hasAnnounced) target.log("waits for the load balancers");
-                hasAnnounced ||= isComplete;
+                if (isComplete && looksAtBalancers++ === 0) target.log("waits for the load balancers");
                 if (isLate && !isComplete && !probation.isRunning) {
                     const detailed = await this.client.getDetailedStatus(kind, id);
                     const reason = probation.hasFailed
@@ -217,7 +216,8 @@ export class DeploymentWatch {
                 }
             }
             endWaitIfCancelled(`Marathon goes on deploying ${id}, and nothing rolls it back if that fails`);
-            await this.waitForEvent();
+            // No event tells that the load balancers have caught up, which usually takes a fraction of a second.
+            await this.waitForEvent(looksAtBalancers === 0 ? 1 : Math.min(1, looksAtBalancers / 20));
         }
     }
 }
