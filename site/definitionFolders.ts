@@ -61,7 +61,7 @@ function addFile(path: string, realPath: string, { files, issues, warnings }: Fo
 /** @param parents real paths of the folders around it, so that a link to one of them is not followed */
 function readEntry(root: string, path: string, parents: readonly string[], contents: FolderContents): void {
     try {
-        const real = realpathSync(resolve(root, path));
+        const real = realpathSync.native(resolve(root, path));
         const stats = statSync(real);
         if (stats.isDirectory()) {
             for (const name of parents.includes(real) ? [] : readdirSync(real).sort())

@@ -48,15 +48,14 @@ export function findAddressPeers(apps: readonly JsonObject[], state: StackState 
         .filter(({ type }) => type === "mesos:index:MarathonApp")
         .map(recordedDefinition)
         .filter(isBalanced);
-    const claims = [...declared, ...recorded].flatMap((app) =>
-        listAppAddresses(app, ANY_BALANCER).map((address) => ({ address, id: idOf(app) })),
-    );
+    const addressesOf = new Map([...declared, ...recorded].map((app) => [app, listAppAddresses(app, ANY_BALANCER)]));
+    const claims = [...addressesOf].flatMap(([app, own]) => own.map((address) => ({ address, id: idOf(app) })));
     const byAddress = groupBy(claims, ({ address }) => address);
     const ids = new Set(apps.map(idOf));
     // The state does not have the ports that Marathon has assigned.
     const leaving = recorded.filter((app) => !ids.has(idOf(app)) && readLabelledApp(app).servicePorts.includes(0));
     const findPeers = (app: JsonObject): string[] => {
-        const addresses = listAppAddresses(app, ANY_BALANCER);
+        const addresses = addressesOf.get(app) ?? [];
         const peers = addresses.flatMap((address) => byAddress.get(address) ?? []).map(({ id }) => id);
         if (addresses.some((address) => address.startsWith("port "))) peers.push(...leaving.map(idOf));
         return [...new Set(peers)].filter((id) => id !== idOf(app)).sort();

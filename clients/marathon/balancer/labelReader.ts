@@ -23,11 +23,17 @@ const FALSE_WORDS = ["false", "f", "no", "n", "0", "off", ""];
 
 export class LabelReader {
     public readonly findings: LabelFinding[] = [];
+    /** The port's labels, without their prefix. */
+    private readonly texts = new Map<string, string>();
 
     public constructor(
-        private readonly labels: Labels,
+        labels: Labels,
         public readonly index: number,
-    ) {}
+    ) {
+        const prefix = portLabel(index, "");
+        for (const [label, text] of Object.entries(labels))
+            if (label.startsWith(prefix)) this.texts.set(label.slice(prefix.length), text);
+    }
 
     public get isRefused(): boolean {
         return this.findings.some(({ kind }) => kind === "refused");
@@ -38,7 +44,7 @@ export class LabelReader {
     }
 
     public text(name: string): string | undefined {
-        return this.labels[this.fullName(name)];
+        return this.texts.get(name);
     }
 
     /** For labels that marathon-lb skips when they are empty. */
