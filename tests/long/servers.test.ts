@@ -8,7 +8,7 @@ import { DIARY, expectUninterrupted, Framework, tearDownFrameworks } from "../e2
 import { addressOf, AGENTS, lab, on, powerOn, PREFIX, QUORUM, tryOn } from "../e2e/support/hosts";
 import { copyDir } from "../e2e/support/places";
 import { parentOf, processesLike } from "../e2e/support/processes";
-import { healthy } from "../e2e/support/site";
+import { FAILOVER_SEC, healthy } from "../e2e/support/site";
 import { declare, destroy, failingUp, refusedPreview, type Site, startUp, up, upWith } from "../e2e/support/stack";
 import { eventually, pause } from "../e2e/support/steps";
 import { METRONOME_PORT } from "../e2e/support/work";
@@ -124,12 +124,18 @@ test("three servers become five, which go on with two lost; then five become thr
     const lost = QUORUM.slice(0, 2);
     for (const host of lost) await lab("power-cut", host);
     const rest = ALL.filter((host) => !lost.includes(host));
-    await eventually("the other three agree on a leader, and all agents are back", async () => {
-        const leaders = new Set((await Promise.all(rest.map((host) => leaderBy(host)))).map(({ leader }) => leader));
-        const [leader = ""] = leaders;
-        const active = ((await agents()) ?? []).filter((agent) => agent.active);
-        return leaders.size === 1 && rest.includes(leader) && active.length === AGENTS.length ? true : undefined;
-    });
+    await eventually(
+        "the other three agree on a leader, and all agents are back",
+        async () => {
+            const leaders = new Set(
+                (await Promise.all(rest.map((host) => leaderBy(host)))).map(({ leader }) => leader),
+            );
+            const [leader = ""] = leaders;
+            const active = ((await agents()) ?? []).filter((agent) => agent.active);
+            return leaders.size === 1 && rest.includes(leader) && active.length === AGENTS.length ? true : undefined;
+        },
+        { timeoutSec: FAILOVER_SEC },
+    );
     expect((await Promise.all(rest.map(zookeeperMode))).filter((mode) => mode === "leader")).toHaveLength(1);
     for (const host of lost) await powerOn(host);
     await healthy(AGENTS, five);

@@ -49,12 +49,14 @@ export async function health(
 }
 
 /**
- * Waits until the site is healthy. The default time limit allows for a new leader that waits in vain for another master's answer: it gives
- * up after a minute (`masters.registryFetchTimeoutSec`), and the next one takes over.
+ * Allows for a new leader that waits in vain for another master's answer: it gives up after a minute
+ * (`masters.registryFetchTimeoutSec`), and the next one takes over.
  */
+export const FAILOVER_SEC = 120;
+
 export async function healthy(
     expected: readonly string[] = AGENTS,
-    { timeoutSec = 120, quorum = QUORUM }: { timeoutSec?: number; quorum?: readonly string[] } = {},
+    { timeoutSec = FAILOVER_SEC, quorum = QUORUM }: { timeoutSec?: number; quorum?: readonly string[] } = {},
 ): Promise<Health> {
     let last: readonly string[] = [];
     return eventually(
