@@ -19,7 +19,9 @@ beforeEach(() => {
     mesos = new FakeMesos({ a1: createAgent("S1", { resources }) });
     mesos.frameworks = ["old", "live"].map((id) => ({ id, name: "marathon", isConnected: id === "live" }));
     mesos.tasks = ["old", "live"].map((id) => ({ id, frameworkId: id, agentId: "S1" }));
-    jest.spyOn(realClock, "sleep").mockResolvedValue();
+    let nowMs = 0;
+    jest.spyOn(realClock, "now").mockImplementation(() => nowMs);
+    jest.spyOn(realClock, "sleep").mockImplementation((ms) => Promise.resolve(void (nowMs += ms)));
 });
 afterAll(() => jest.restoreAllMocks());
 
