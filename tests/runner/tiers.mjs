@@ -348,7 +348,7 @@ export const tiers = {
         ],
         around: async (run, work) => {
             await ensureBrowser();
-            await ensurePackages([{ command: "tcpdump", package: "tcpdump" }]);
+            await ensurePackages(["age", "restic", "tcpdump"].map((name) => ({ command: name, package: name })));
             return withS3(run, work);
         },
     },
