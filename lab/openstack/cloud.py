@@ -149,6 +149,9 @@ def create_contents(cloud, want):
     zones = {h["zone"] for h in want["compute"]}
     wait_until("cinder-volume", 240, lambda: zones <= {
         s["zone"] for s in volume_services(cloud) if s["binary"] == "cinder-volume" and s["state"] == "up"})
+    # A scheduler that starts late misses a backend's first report, and fails its volumes until the next one. Pools are named HOST@BACKEND#POOL.
+    wait_until("cinder-scheduler's view of the zones", 240, lambda: zones <= {
+        p["name"].partition("@")[2].partition("#")[0] for p in cloud.block_storage.get("/scheduler-stats/get_pools").json()["pools"]})
 
     # Back to the stock quotas, whatever an interrupted test has left.
     for name in want["projects"]:
