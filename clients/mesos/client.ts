@@ -2,12 +2,13 @@
 import { noteChange } from "../../common/changeTracker";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UnreachableError, UserError } from "../../common/errors";
-import { asObject, type Json, type JsonObject, objectsIn } from "../../common/json";
+import { asObject, asString, type Json, type JsonObject, objectsIn } from "../../common/json";
 import { SharedReads } from "../../common/sharedReads";
 import { pollUntil } from "../../common/poll";
 import type { Credential } from "../credential";
 import { AgentClient } from "./agent";
 import { agentRequests, MAX_AGENTS_OF_SMALL_SITE } from "./agentTasks";
+import { parseDurationSec } from "./flagRules";
 import { type Leader, LeaderFinder, type MasterAddress } from "./leader";
 import { changeInTurn, windowsIn, withoutMachine } from "./maintenance";
 import { type MesosRequest, type MesosResponse, type MesosTransport, NotSentError, requestMesos } from "./request";
@@ -58,6 +59,14 @@ export interface MasterHealth {
     readonly rejectsCredential?: true;
 }
 
+/** How the master notices a lost agent. */
+export interface Pings {
+    /** Also the time between two pings. */
+    readonly timeoutSec: number;
+    /** After so many in a row, the agent is unreachable. */
+    readonly maxTimeouts: number;
+}
+
 export interface OperatorApi {
     /** Sends a call to the leader. @returns its answer; an empty object when there is none */
     callOperatorApi(type: string, parts: object): Promise<Record<string, Json>>;
@@ -68,6 +77,7 @@ export interface MesosClient {
     getHealth(master: MasterAddress): Promise<MasterHealth | undefined>;
     /** @returns the version of the leading master, e.g. "1.11.0"; undefined while it reads its registry */
     readVersion(): Promise<string | undefined>;
+    readPings(): Promise<Pings>;
     listAgents(): Promise<Agent[]>;
     /** Stops new tasks on the agent. Its running tasks continue. */
     deactivateAgent(agentId: string): Promise<void>;
@@ -259,6 +269,16 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
 
     public async readVersion(): Promise<string | undefined> {
         return (await this.leaders.findLeader()).version;
+    }
+
+    public async readPings(): Promise<Pings> {
+        const flags = asObject(asObject(await this.readPath("/flags"))["flags"]);
+        // A flag is listed under the name that it was set with.
+        const timeoutSec = parseDurationSec(asString(flags["agent_ping_timeout"] ?? flags["slave_ping_timeout"]));
+        return {
+            timeoutSec,
+            maxTimeouts: Number(flags["max_agent_ping_timeouts"] ?? flags["max_slave_ping_timeouts"]),
+        };
     }
 
     private async getAgents(): Promise<readonly ApiAgent[]> {

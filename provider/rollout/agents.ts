@@ -19,6 +19,7 @@ import { findReplacedKey, findStrandedExecutors, newIdReason, previewAgentChange
 import type { AgentTester } from "./agentTest";
 import { findUnfitReservations, refuseAgentLoss } from "./agentVolumes";
 import { drainError, isForgotten, removalError } from "./drainErrors";
+import { MissedPings } from "./missedPings";
 import type { ServiceMover } from "./moving";
 import { planPoolWaves, type Role } from "./order";
 import { waitForRunningWork } from "./runningWork";
@@ -65,6 +66,7 @@ export class AgentStrategy implements Strategy {
     private readonly oldRegistrations = new Map<string, string>();
     /** Ids of agents that this run has deactivated. The others were deactivated by an interrupted run. */
     private readonly deactivated = new Set<string>();
+    private readonly missedPings: MissedPings;
     private cache: { readonly agents: Promise<readonly Agent[]>; readonly until: number } | undefined;
 
     public constructor(
@@ -73,7 +75,9 @@ export class AgentStrategy implements Strategy {
         private readonly gate: Pick<Gate, "budget" | "listReplaced">,
         private readonly clock: Clock = realClock,
         private readonly tester?: Pick<AgentTester, "testAgent">,
-    ) {}
+    ) {
+        this.missedPings = new MissedPings(clock);
+    }
 
     /** The agent that is registered with the host's name; of several, the active one, or else one that is not drained. */
     private async findAgent(config: HostConfigInputs): Promise<Agent | undefined> {
@@ -175,6 +179,7 @@ export class AgentStrategy implements Strategy {
         const agent = found.kind === "known" ? found.value : undefined;
         if (!isHarmless && agent?.active === true) this.gate.budget.take(config);
         this.oldRegistrations.set(host, agent?.registration ?? "");
+        this.missedPings.noteRestart(host, agent, !isRunning || (agent?.active === false && !isDeactivated(agent)));
     }
 
     public async prepareChange(host: PreparedHost): Promise<readonly string[]> {
@@ -276,32 +281,44 @@ export class AgentStrategy implements Strategy {
         await this.waitUntilDrained(host, agent.id, Math.max(...graceSec));
     }
 
+    /** Waits until the agent has registered since its restart, and `isReady` agrees. */
+    private waitForAgent(host: PreparedHost, isReady: (agent: Agent) => Promise<boolean> | boolean): Promise<Agent> {
+        const { config } = host;
+        const findReady = async (): Promise<Agent | undefined> => {
+            const agent = await this.findAgent(config).catch(() => undefined);
+            const isBack = agent !== undefined && agent.registration !== this.oldRegistrations.get(host.host);
+            return isBack && (await isReady(agent)) ? agent : undefined;
+        };
+        const reason = `the agent did not register with the leading master within ${config.rollout.healthTimeoutSec} s`;
+        return waitForHost(host, findReady, () => healthError(config, reason), this.clock);
+    }
+
+    private async outlastMissedPings(host: PreparedHost): Promise<void> {
+        const agent = await this.waitForAgent(host, () => true);
+        const waitMs = await this.missedPings.findWaitMs(this.connect(host.config), host.host, agent);
+        if (waitMs === 0) return;
+        host.info(`has missed pings: waits ${Math.round(waitMs / 1000)} s to see that the masters keep it`);
+        await this.clock.sleep(waitMs);
+    }
+
     public async waitUntilHealthy(host: PreparedHost): Promise<void> {
         const { config } = host;
-        const { healthTimeoutSec } = config.rollout;
         const shouldBeDrained = serviceOf(config).drained === true;
+        if (this.oldRegistrations.has(host.host)) await this.outlastMissedPings(host);
         if (!shouldBeDrained) await this.finishEarlierDrain(host);
         let isReactivated = false;
-        const findHealthy = async (): Promise<Agent | undefined> => {
-            const agent = await this.findAgent(config).catch(() => undefined);
-            if (agent === undefined || agent.registration === this.oldRegistrations.get(host.host)) return undefined;
-            if (shouldBeDrained) return agent.active || isDeactivated(agent) ? agent : undefined;
-            if (agent.drain === "DRAINING") return undefined;
+        const isHealthy = async (agent: Agent): Promise<boolean> => {
+            if (shouldBeDrained) return agent.active || isDeactivated(agent);
+            if (agent.drain === "DRAINING") return false;
             if (isDeactivated(agent) && !isReactivated) {
                 await this.connect(config).reactivateAgent(agent.id);
                 isReactivated = true;
                 host.info("reactivated: takes tasks again");
-                return undefined;
+                return false;
             }
-            return agent.active ? agent : undefined;
+            return agent.active;
         };
-        const agent = await waitForHost(
-            host,
-            findHealthy,
-            () =>
-                healthError(config, `the agent did not register with the leading master within ${healthTimeoutSec} s`),
-            this.clock,
-        );
+        const agent = await this.waitForAgent(host, isHealthy);
         this.oldRegistrations.delete(host.host);
         host.info(`registered as ${agent.id}`);
         // Also when nothing has restarted: an earlier run may have stopped at this very test.

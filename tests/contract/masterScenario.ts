@@ -108,6 +108,9 @@ export function testMaster(start: () => Promise<Subject>): void {
         expect(await read("GET_MAINTENANCE_SCHEDULE")).toEqual({ schedule: {} });
     });
 
+    test("says how it pings its agents", async () =>
+        expect(await subject.client.readPings()).toEqual({ timeoutSec: 15, maxTimeouts: 5 }));
+
     test("shows a restore the volumes of an agent whose host does not answer", async () => {
         const { found } = await completeSurvey(subject.client, { found: [], empty: [], silent: ["127.0.0.1"] });
         expect(found).toMatchObject([{ agent: { id }, volumes: [{ id: "data", role: "db", sizeMiB: 25 }] }]);

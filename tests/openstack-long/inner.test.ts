@@ -61,8 +61,7 @@ async function agent(): Promise<string> {
         const active = slaves.filter((one) => one.active);
         return active.length === 1 ? active[0]?.id : undefined;
     };
-    // If an agent returns just after its last missed ping, Mesos still marks it unreachable. It registers again after 75 s.
-    return eventually("the agent is active", findActive, { timeoutSec: 120 }, () => answer);
+    return eventually("the agent is active", findActive, { timeoutSec: 60 }, () => answer);
 }
 
 function another(change: (site: CloudSite) => void): void {

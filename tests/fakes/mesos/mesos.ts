@@ -176,6 +176,7 @@ export class FakeMesos {
         const { slaves, frameworks } = this.describeState();
         const pages: Record<string, object> = {
             "/slaves": { slaves, recovered_slaves: Array.from(this.recovered, ([id, hostname]) => ({ id, hostname })) },
+            "/flags": { flags: { agent_ping_timeout: "15secs", max_agent_ping_timeouts: "5" } },
             "/state": { slaves: slaves.map(({ id, hostname }) => ({ id, hostname })), frameworks },
         };
         return path in pages ? { status: 200, body: JSON.stringify(pages[path]) } : { status: 404 };

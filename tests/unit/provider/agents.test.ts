@@ -16,7 +16,7 @@ const OUT: Partial<MesosAgent> = { drain: "DRAINED", isDeactivated: true };
 const change = (master: FakeMesos, changes: Partial<MesosAgent>) => Object.assign(master.agents["a1"] ?? {}, changes);
 
 /** A master with one agent, whose task ends only when the test says so. */
-function setUp(onPoll: (master: FakeMesos, polls: number) => void = () => undefined) {
+function setUp(onPoll: (master: FakeMesos, polls: number, nowMs: number) => void = () => undefined) {
     const master = new FakeMesos({ a1: createAgent("S0") });
     master.tasks = [SERVICE];
     const client = master.connect();
@@ -27,7 +27,7 @@ function setUp(onPoll: (master: FakeMesos, polls: number) => void = () => undefi
         sleep(ms) {
             now += ms;
             polls += 1;
-            onPoll(master, polls);
+            onPoll(master, polls, now);
             return Promise.resolve();
         },
     };
@@ -46,6 +46,7 @@ function setUp(onPoll: (master: FakeMesos, polls: number) => void = () => undefi
             clock,
         ),
         services,
+        clock,
     };
 }
 
@@ -305,6 +306,43 @@ test("an agent's old registration does not count after its restart", async () =>
     await strategy.prepareChange(host);
     await strategy.waitUntilHealthy(host);
     expect(messages).toEqual(["registered as S0"]);
+});
+
+describe("an agent that has missed pings", () => {
+    /**
+     * Seen on Mesos 1.11: it misses its first ping at 0 s. Back between the fifth at 60 s and its timeout at 75 s, it is given up all the
+     * same, and registers again 75 s after its return.
+     * @returns the seconds at which the agent counted as healthy, and from which the master kept it
+     */
+    async function restart(startSec: number, backSec: number) {
+        const keptSec = backSec > 60 && backSec < 75 ? backSec + 75 : backSec;
+        const play = (master: FakeMesos, sec: number): void => {
+            const registeredAt = 1 + Number(sec >= backSec) + Number(sec >= keptSec);
+            const agent = createAgent("S0", { isConnected: sec <= 0 || sec >= backSec, registeredAt });
+            master.agents["a1"] = sec >= 75 && sec < keptSec ? undefined : agent;
+        };
+        const { master, strategy, clock } = setUp((polled, _, nowMs) => play(polled, startSec + nowMs / 1000));
+        play(master, startSec);
+        const { host } = prepared(agentService, additive);
+        const config = { ...host.config, rollout: { ...host.config.rollout, healthTimeoutSec: 300 } };
+        await strategy.prepareChange({ ...host, config });
+        await strategy.waitUntilHealthy({ ...host, config });
+        return { healthySec: startSec + clock.now() / 1000, keptSec };
+    }
+
+    test.each([0, 1, 30, 58, 70])(
+        "is healthy only once the master keeps it, if up begins %i s after it has left",
+        async (startSec) => {
+            for (let backSec = startSec + 1; backSec <= 80; backSec += 3) {
+                const { healthySec, keptSec } = await restart(startSec, backSec);
+                expect(healthySec).toBeGreaterThanOrEqual(keptSec);
+                expect(healthySec).toBeLessThan(keptSec + 17);
+            }
+        },
+    );
+
+    test("is not held up after a short restart", async () =>
+        expect((await restart(0, 55)).healthySec).toBeLessThan(56));
 });
 
 test("fails when the agent does not come back", async () => {
