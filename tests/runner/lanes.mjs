@@ -1,6 +1,8 @@
 // Runs the suites of a tier in several labs at once. A suite on hosts mostly waits, so one lab leaves the processors idle.
 import { mkdirSync } from "node:fs";
+import { cpus } from "node:os";
 import { basename, dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { cacheDir } from "../../toolchain/places.mjs";
 import { say, tail } from "../../toolchain/steps.mjs";
 import { joinOutcomes, outcome, withVariables } from "./suites.mjs";
@@ -13,9 +15,22 @@ import { joinOutcomes, outcome, withVariables } from "./suites.mjs";
  * @property {number} count
  * @property {(run: Run, work: (variables: NodeJS.ProcessEnv) => Promise<Outcome>, lane: number) => Promise<Outcome>} around sets up and
  * removes the lab of a lane; lanes are numbered from 0
+ * @property {() => Promise<boolean>} [hasRoom] adds one more lane, which starts a suite only when this is true
  * @property {string[]} [slow] names of the suites that go first, so that the lanes end at about the same time
  * @property {string[]} [large] names of the suites that need so much room that only one can run at a time; they go before all others
  */
+
+/** Long enough to even out the bursts of an `up`. */
+const SAMPLE_MS = 45_000;
+const MIN_IDLE_SHARE = 0.15;
+
+/** Watches the processors for a while. More suites than they can serve would miss their time limits. */
+export async function hasIdleProcessors() {
+    const countIdleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;
+    const before = countIdleMs();
+    await sleep(SAMPLE_MS);
+    return (countIdleMs() - before) / SAMPLE_MS >= MIN_IDLE_SHARE;
+}
 
 const nameOf = (suite) => basename(suite).replace(/\.test\.\w+$/, "");
 
@@ -38,23 +53,29 @@ async function runLogged(part, run, suite) {
  * @param {Lanes} lanes
  * @returns {Part}
  */
-export function inLanes(part, { count, around, slow = [], large = [] }) {
+export function inLanes(part, { count, around, hasRoom, slow = [], large = [] }) {
     const first = [...large, ...slow];
     const rank = (suite) => (first.includes(nameOf(suite)) ? first.indexOf(nameOf(suite)) : first.length);
     const start = async (run, suites) => {
         const waiting = (suites ?? (await part.list())).toSorted((a, b) => rank(a) - rank(b));
         const findNext = (lane) => waiting.findIndex((suite) => lane === 0 || !large.includes(nameOf(suite)));
+        /** @returns whether a suite is left by then */
+        const awaitTurn = async (lane) => {
+            while (lane === count && findNext(lane) >= 0) if (await hasRoom()) break;
+            return findNext(lane) >= 0;
+        };
         const work = async (lane, variables) => {
             const outcomes = [];
             while (findNext(lane) >= 0) {
                 const [suite] = waiting.splice(findNext(lane), 1);
                 outcomes.push(await runLogged(part, withVariables(run, variables), suite));
+                await awaitTurn(lane);
             }
             return joinOutcomes(outcomes);
         };
         const lanes = [];
         // One set-up at a time: each needs every core, and the first one builds what the labs share.
-        for (let lane = 0; lane < count && findNext(lane) >= 0; lane++) {
+        for (let lane = 0; lane < count + (hasRoom ? 1 : 0) && (await awaitTurn(lane)); lane++) {
             await new Promise((markSetUp) => {
                 const startWork = (variables) => {
                     markSetUp();

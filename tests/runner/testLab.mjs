@@ -7,7 +7,7 @@ import { cacheDir, projectDir } from "../../toolchain/places.mjs";
 import { outcome, withVariables } from "./suites.mjs";
 
 /** The most labs that the tests have at a time. The last one is for the tier `package`. */
-export const LANES = 4;
+export const LANES = 5;
 
 /**
  * The tests' own lab. It shares the Debian tree and its packages with the user's, but no host, network, stack or stack file.

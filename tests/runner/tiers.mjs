@@ -20,7 +20,7 @@ import {
     preparePython36,
     systemPythons,
 } from "./conda.mjs";
-import { inLanes } from "./lanes.mjs";
+import { hasIdleProcessors, inLanes } from "./lanes.mjs";
 import { isUnderCi } from "./limit.js";
 import { prepareBackupVersions } from "./otherDebians.mjs";
 import { ensurePromtool } from "./promtool.mjs";
@@ -340,7 +340,8 @@ export const tiers = {
         skip: needsLimits,
         parts: [
             inLanes(folderSuites("long"), {
-                count: LANES - 1,
+                count: LANES - 2,
+                hasRoom: hasIdleProcessors,
                 around: onFreshLab,
                 large: ["modelLosses", "modelSite", "modelAccess"],
                 slow: ["badDays", "hostLosses", "lostMasters", "lostState", "availability", "servers", "lostData"],

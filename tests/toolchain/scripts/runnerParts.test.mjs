@@ -90,6 +90,15 @@ test("suites are spread over the lanes, the slow ones first, and large ones stay
     assert.deepEqual(lanes, ["2", "1", "0", "0"]);
 });
 
+test("one more lane starts a suite only while the processors have room", async () => {
+    const runWithRoom = async (answers) => {
+        const hasRoom = () => delay(1).then(() => answers.shift() ?? false);
+        return (await runInLanes([..."abcd"], { count: 1, hasRoom })).lanes.join("");
+    };
+    assert.equal(await runWithRoom([]), "0000");
+    assert.equal(await runWithRoom([true]), "0100");
+});
+
 test("a lane without a lab fails the tier, and the others run its suites", async () => {
     const around = (_run, work, lane) => (lane === 0 ? Promise.reject(new Error("no room")) : work({ LANE: "1" }));
     assert.deepEqual(await runInLanes(["one", "two"], { count: 2, around }), {
