@@ -25,7 +25,7 @@ const idOf = (task: JsonObject): number => asNumber(task["taskid"] ?? task["task
 
 /**
  * Follows one manager's jobs. A job that was running, and then waits or has started again, has lost its work. A campaign submits such a
- * job as a new task, whose tag has the lost seconds.
+ * job as a new task, and adds up the lost seconds of each step in the tags of that step's tasks.
  */
 export class JobLedger {
     /** Undefined until the manager has listed them. */
@@ -33,8 +33,8 @@ export class JobLedger {
     public lostCoreSec = 0;
     private listedMs = 0;
     private byId = new Map<number, RunningJob>();
-    /** Ids of the tasks whose tags are counted. */
-    private repeats: ReadonlySet<number> = new Set();
+    /** The largest sum in the tags so far, by category. */
+    private readonly taggedSec = new Map<string, number>();
 
     public constructor(private readonly sizes: readonly Size[] = []) {}
 
@@ -44,23 +44,22 @@ export class JobLedger {
         return size === undefined ? (task.cores ?? 1) : size.cpus / tasksPerWorker(task, size);
     }
 
-    /** Those in the first list may have been counted by the framework's former leader. */
-    private countRepeats(tasks: readonly JsonObject[]): void {
-        const repeats = new Set<number>();
+    /** The sums in the first list may have been counted by the framework's former leader. */
+    private countTaggedLosses(tasks: readonly JsonObject[]): void {
         for (const task of tasks) {
-            const [, lostSec] = / lost=(\d+)/.exec(asString(task["tag"])) ?? [];
-            if (lostSec === undefined) continue;
-            repeats.add(idOf(task));
-            if (this.running !== undefined && !this.repeats.has(idOf(task)))
-                this.lostCoreSec += this.countCpus(task) * Number(lostSec);
+            const step = asString(task["category"]);
+            const sumSec = Number(/ lost=(\d+)/.exec(asString(task["tag"]))?.[1] ?? 0);
+            const newSec = sumSec - (this.taggedSec.get(step) ?? 0);
+            if (newSec <= 0) continue;
+            this.taggedSec.set(step, sumSec);
+            if (this.running !== undefined) this.lostCoreSec += this.countCpus(task) * newSec;
         }
-        this.repeats = repeats;
     }
 
     /** @param answer to `task_status`, of Work Queue or TaskVine */
     public update(answer: unknown, nowMs: number): void {
         const tasks = objectsIn(answer);
-        this.countRepeats(tasks);
+        this.countTaggedLosses(tasks);
         const before = this.byId;
         this.byId = new Map();
         for (const task of tasks) {

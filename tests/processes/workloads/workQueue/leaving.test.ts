@@ -75,6 +75,26 @@ for (const installation of installations) {
         },
         installation,
     );
+
+    campaignTest(
+        `${installation}: lost time counts at once, although the job cannot start again yet`,
+        async (bed) => {
+            await bed.start(production(100, waitFor("go")));
+            await bed.until(({ state }) => state === "running");
+            const ledger = new JobLedger();
+            bed.addWorker("a", 1);
+            await until(() => listStarts(bed) === "1", PATIENCE_MS);
+            await sleep(3000);
+            await listJobs(bed, ledger);
+            await bed.killWorker("a");
+            await until(async () => {
+                await listJobs(bed, ledger);
+                return ledger.lostCoreSec >= 3;
+            }, PATIENCE_MS);
+            expect(listStarts(bed)).toBe("1");
+        },
+        installation,
+    );
 }
 
 campaignTest("a job that is evicted again and again does not fail", async (bed) => {

@@ -9,7 +9,7 @@ from typing import Any, Dict, Iterable, List, NamedTuple, Set, Tuple
 from . import admission
 from .host_names import HostNames
 from .inbox import Inbox
-from .plan import Json
+from .plan import STEP, Json
 
 try:
     from ndcctools import work_queue as library
@@ -116,6 +116,7 @@ class Engine:
         self.running: Dict[int, Place] = {}
         self._blocked: Set[str] = set()
         self.names = HostNames(settings.get("hostNamesFile"))
+        # The time of all tasks that have lost their worker, by step.
         self._lost_sec: Dict[int, float] = {}
         # Of all hosts that have run a task.
         self.addresses: Dict[str, str] = {}
@@ -161,6 +162,8 @@ class Engine:
         self._tasks.clear()
         self.waiting.clear()
         self.running.clear()
+        # To the framework, the next queue is another manager.
+        self._lost_sec.clear()
 
     def _locate_transfers(self) -> Tuple[str, Dict[str, str]]:
         """Returns the server's URL, and the files that a task needs to trust it. It may get a certificate any time."""
@@ -171,15 +174,18 @@ class Engine:
         except FileNotFoundError:
             return url, {}
 
+    def _format_tag(self, key: int) -> str:
+        """The framework cannot see that a task repeats an earlier one, so it takes the lost time from the tags."""
+        lost_sec = self._lost_sec.get(key // STEP)
+        return str(key) if lost_sec is None else f"{key} lost={lost_sec:.0f}"
+
     def submit(self, key: int, order: Order, rank: int, may_step_back: bool = False) -> None:
         """Tasks of a higher rank start first, and those of one rank in their order."""
         if self._queue is None:
             self._open()
         task = library.Task("exec sh _task.sh")
         task.key = key
-        # The framework cannot see that this task repeats an earlier one, so it takes the lost time from the tag.
-        task.label = f"{key} lost={self._lost_sec.pop(key):.0f}" if key in self._lost_sec else str(key)
-        task.specify_tag(task.label)
+        task.specify_tag(self._format_tag(key))
         task.specify_category(f"campaign:{order.category}")
         # Of tasks with the same priority, Debian 12's library would start the newest first.
         task.specify_priority(rank * 10**10 - next(self._turns))
@@ -217,7 +223,7 @@ class Engine:
         if self._queue is None:
             return
         for key, count in left_by_key.items():
-            self._tasks[key].specify_tag(f"{self._tasks[key].label} left={count}")
+            self._tasks[key].specify_tag(f"{self._format_tag(key)} left={count}")
         self._queue.specify_num_tasks_left(left)
 
     def withdraw(self, key: int) -> None:
@@ -293,7 +299,9 @@ class Engine:
                 self.cancel(key)
             started[key] = started[key]._replace(host="")
             ended[key] = describe_loss(started[key])
-        self._lost_sec.update((key, outcome.sec) for key, outcome in ended.items() if outcome.is_lost)
+        for key, outcome in ended.items():
+            if outcome.is_lost:
+                self._lost_sec[key // STEP] = self._lost_sec.get(key // STEP, 0) + outcome.sec
         return Turn(started, ended, is_quiet=task is None)
 
 
