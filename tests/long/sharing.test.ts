@@ -66,12 +66,18 @@ const findClearance = () =>
 
 const readLostCoreSec = async (): Promise<number> => (await leader())?.report.shares?.[0]?.lostCoreSec ?? NaN;
 
-test("nothing is evicted for a job that could not start anyway, and why says that it never started", async () => {
+test("nothing is evicted for a job that could not start anyway, and status and why report it", async () => {
     write("jobs", "large", jobOn("large", "build", 300));
     declareSite();
     await up();
     await askMetronome("/v1/jobs", "POST", jobOn("hopeless", "none", 40));
-    expect(await countEvicted(() => tryVerb("run", "hopeless", "--wait"))).toBe(0);
+    const evicted = await countEvicted(async () => {
+        const run = startVerb("run", "hopeless", "--wait");
+        const waiting = /^services .*job hopeless \(0\.9 CPUs\) for \d+ s/m;
+        await eventually("status lists the job", async () => waiting.exec((await tryVerb("status")).stdout)?.[0]);
+        await run.ended;
+    });
+    expect(evicted).toBe(0);
     expect((await tryVerb("why", "hopeless")).stdout).toContain("The last run never started");
     await askMetronome("/v1/jobs/hopeless", "DELETE");
 });
@@ -80,10 +86,9 @@ test("a large job starts on the full site, for the workers of one agent", async 
     const evicted = await countEvicted(async () => {
         const run = startVerb("run", "large", "--wait");
         await findClearance();
-        const [why, status] = await Promise.all([tryVerb("why", "large"), tryVerb("status")]);
-        tell(`${why.stdout}\n${status.stdout}`);
+        const why = await tryVerb("why", "large");
+        tell(why.stdout);
         expect(why.stdout).toMatch(/Room is being made[^]*held by workqueue \(0\.9 CPUs\)[^]*production-e2e holds/);
-        expect(status.stdout).toMatch(/^services .*job large \(0\.9 CPUs\) for \d+ s/m);
         expect((await run.ended).code).toBe(0);
     });
     expect(evicted).toBe(3);
