@@ -213,7 +213,8 @@ describe("a third of the hosts", () => {
         eventually(
             "as many healthy instances run as are declared",
             async () => {
-                const { tasksHealthy, tasksRunning } = await appNow("e2e/lasting");
+                // Marathon answers with errors while it changes its leader.
+                const { tasksHealthy, tasksRunning } = (await appNow("e2e/lasting").catch(() => undefined)) ?? {};
                 return tasksHealthy === INSTANCES && tasksRunning === INSTANCES ? true : undefined;
             },
             { timeoutSec: 120 },
