@@ -9,7 +9,7 @@ import type { Credential } from "../credential";
 import { AgentClient } from "./agent";
 import { agentRequests, MAX_AGENTS_OF_SMALL_SITE } from "./agentTasks";
 import { parseDurationSec } from "./flagRules";
-import { type Leader, LeaderFinder, type MasterAddress } from "./leader";
+import { knowsNoLeader, type Leader, LeaderFinder, type MasterAddress } from "./leader";
 import { changeInTurn, windowsIn, withoutMachine } from "./maintenance";
 import { type MesosRequest, type MesosResponse, type MesosTransport, NotSentError, requestMesos } from "./request";
 import { hasServiceLabel } from "./tasks";
@@ -52,8 +52,10 @@ export interface Framework {
 
 export interface MasterHealth {
     readonly elected: boolean;
-    /** Its replica of the registry is part of the quorum. */
+    /** Its replica of the registry is complete. */
     readonly recovered: boolean;
+    /** While another master leads, this means that it has not reached ZooKeeper. @default false */
+    readonly knowsNoLeader?: true;
     readonly activeAgents: number;
     /** The master does not accept the credential, or withholds its metrics otherwise, so that only `elected` is known. @default false */
     readonly rejectsCredential?: true;
@@ -184,8 +186,12 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
         const { status, body } = response;
         if (status !== 200) return this.getPublicHealth(master, status);
         const metrics = JSON.parse(body) as Record<string, number>;
+        const elected = metrics["master/elected"] === 1;
+        const ask = (path: string): Promise<MesosResponse> => this.sendRequest(master, { path });
+        const isAlone = !elected && (await knowsNoLeader(ask).catch(() => true));
         return {
-            elected: metrics["master/elected"] === 1,
+            elected,
+            ...(isAlone && { knowsNoLeader: true }),
             recovered: metrics["registrar/log/recovered"] === 1,
             activeAgents: metrics["master/slaves_active"] ?? 0,
         };

@@ -21,6 +21,7 @@ import {
     agentStatus,
     doubtSilence,
     type LeadingMaster,
+    masterStatus,
     readMaster,
     readService,
 } from "../observe/status/serviceStatus";
@@ -235,7 +236,7 @@ export async function explainDeclaredHost(
     const readStatus = async (spec: HostSpec): Promise<ServiceStatus> => {
         if (spec.service.kind === "mesosAgent") return agentStatus(spec, leader);
         return spec.service.kind === "mesosMaster"
-            ? (await readMaster(spec, operator, plan.masters.tls)).status
+            ? masterStatus(await readMaster(spec, operator, plan.masters.tls), leader)
             : readService(spec);
     };
     // Nothing listens on a backup timer.

@@ -26,6 +26,8 @@ export const CREDENTIAL = { principal: "tester", secret: "sécret/of the=tests" 
 const MARATHON_ARCHIVE = process.env["PULUMI_MESOS_LAB_MARATHON"] ?? "";
 export const describeWithMarathon = /\.(tgz|tar\.gz)$/.test(MARATHON_ARCHIVE) ? describe : describe.skip;
 
+const KNOWS_LEADER = /Elected as the leading master|newly elected leader is master/;
+
 export interface Server {
     readonly port: number;
     readonly address: string;
@@ -96,9 +98,9 @@ export class Cluster {
     }
 
     /** Frameworks must authenticate, and may have every role except `forbidden`. */
-    public async startMaster(env: NodeJS.ProcessEnv = {}): Promise<Server> {
+    public async startMaster(env: NodeJS.ProcessEnv = {}, ready = KNOWS_LEADER): Promise<Server> {
         const acls = { register_frameworks: [{ principals: { type: "NONE" }, roles: { values: ["forbidden"] } }] };
-        return this.startMesos("master", /Elected as the leading master|newly elected leader is master/, {
+        return this.startMesos("master", ready, {
             MESOS_REGISTRY: "in_memory",
             MESOS_ZK_SESSION_TIMEOUT: "4secs",
             MESOS_ALLOCATION_INTERVAL: "100ms",

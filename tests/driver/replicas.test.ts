@@ -1,9 +1,10 @@
 /** The Java driver and the client of our own frameworks, with a real master and a member of ZooKeeper that is gone. */
+import { HttpMesosClient } from "../../clients/mesos/client";
 import { ZooKeeperMasters } from "../../clients/scheduler";
 import { ZooKeeperSession } from "../../clients/zookeeper/session";
 import { eventually } from "../e2e/support/steps";
 import { FAULTS, startBrokenServer } from "../support/brokenServer";
-import { Cluster, type Server } from "./cluster";
+import { Cluster, CREDENTIAL, type Server } from "./cluster";
 import { killSchedulers, Scheduler } from "./scheduler";
 
 const cluster = new Cluster();
@@ -36,4 +37,18 @@ test.concurrent.each(FAULTS)("the leader is found past a member that is %s", asy
     const found = Promise.all([driver.next("registered"), findLeader(servers), findLeader(servers.toReversed())]);
     const [[, { port }], ...leaders] = await found.finally(() => broken.stop());
     expect([port, ...leaders]).toEqual([master.port, master.address, master.address]);
+});
+
+test("a master that cannot reach ZooKeeper differs from a standby", async () => {
+    const broken = await startBrokenServer("silent");
+    const standby = await cluster.startMaster({ MESOS_ZK: `zk://${zookeeper.address}/mesos` });
+    const cutOff = await cluster.startMaster({ MESOS_ZK: `zk://127.0.0.1:${broken.port}/mesos` }, /Joining the ZK/);
+    const masters = [master, standby, cutOff].map(({ port }) => ({ name: `${port}`, address: "127.0.0.1", port }));
+    const client = new HttpMesosClient(masters, CREDENTIAL, { route: {} });
+    const healths = await Promise.all(masters.map((one) => client.getHealth(one))).finally(() => broken.stop());
+    expect(healths.map((health) => [health?.elected, health?.knowsNoLeader])).toEqual([
+        [true, undefined],
+        [false, undefined],
+        [false, true],
+    ]);
 });

@@ -16,7 +16,7 @@ import { readDockerDaemons, type ReportedService } from "./dockerStatus";
 import { authorityExpiries, readMemberExpiries, readHostExpiries, readServerExpiry } from "./expiries";
 import { type HostStatus, type SiteStatus, sumLoads, type Zone } from "./model";
 import { problemsOf } from "./problems";
-import { agentStatus, doubtSilence, readMaster, readServices } from "./serviceStatus";
+import { agentStatus, doubtSilence, masterStatus, readMaster, readServices } from "./serviceStatus";
 
 export interface StatusOptions {
     readonly stack: string;
@@ -101,10 +101,8 @@ export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
         const asked = specs.filter((spec) => !masters.has(spec) && spec.service.kind !== "mesosAgent");
         const kinds = [...groupBy(asked, ({ service }) => service.kind).values()];
         const found = new Map((await Promise.all(kinds.map(readServices))).flat());
-        const services = specs.map((spec) => ({
-            spec,
-            service: masters.get(spec)?.status ?? found.get(spec) ?? agentStatus(spec, leader),
-        }));
+        for (const [spec, master] of masters) found.set(spec, masterStatus(master, leader));
+        const services = specs.map((spec) => ({ spec, service: found.get(spec) ?? agentStatus(spec, leader) }));
         return [...services, ...(await readDockerDaemons(ssh, services))];
     };
     const routes = new Map<string, Route>([

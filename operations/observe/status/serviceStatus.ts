@@ -2,6 +2,7 @@
 import type { Credential } from "../../../clients/credential";
 import { type DiscoveryReport, readDiscoveryReport } from "../../../clients/discoveryReport";
 import { roundAmount } from "../../../clients/mesos/amounts";
+import { knowsNoLeader } from "../../../clients/mesos/leader";
 import { type MesosResponse, requestMesos } from "../../../clients/mesos/request";
 import { requestText } from "../../../clients/http/request";
 import { probeClient } from "../../../clients/probe";
@@ -100,11 +101,24 @@ async function explainSilence({ service, connection }: HostSpec, trouble: string
 export const doubtSilence = (status: ServiceStatus): ServiceStatus =>
     status.reach === "silent" ? { ...status, state: "unknown", trouble: "no answer from its host" } : status;
 
+interface MasterReading {
+    readonly status: ServiceStatus;
+    readonly leader?: LeadingMaster;
+    /** It knows no leader. */
+    readonly isAlone?: boolean;
+}
+
+/** While no master leads, that is the problem to report, and not each master. */
+export const masterStatus = ({ status, isAlone }: MasterReading, leader: LeadingMaster | undefined): ServiceStatus =>
+    isAlone === true && leader !== undefined
+        ? { ...status, state: "down", trouble: "it has not found the leader; check that it reaches ZooKeeper" }
+        : status;
+
 export async function readMaster(
     spec: HostSpec,
     operator: Credential | undefined,
     tls: MesosTls | undefined,
-): Promise<{ readonly status: ServiceStatus; readonly leader?: LeadingMaster }> {
+): Promise<MasterReading> {
     const { host, service, connection } = spec;
     if (service.kind !== "mesosMaster") throw new Error(`${host} is not a master`);
     const ask = (path: string): Promise<MesosResponse> =>
@@ -124,7 +138,8 @@ export async function readMaster(
             return { status: { what, version, state: "unknown", trouble: `HTTP ${snapshot.status}${reason}` } };
         }
         const metrics = JSON.parse(snapshot.body) as Record<string, number>;
-        if (metrics["master/elected"] !== 1) return { status: { what, version, state: "follower" } };
+        if (metrics["master/elected"] !== 1)
+            return { status: { what, version, state: "follower" }, isAlone: await knowsNoLeader(ask) };
         const answer = await ask("/slaves");
         const lists = asObject(answer.status === 200 ? JSON.parse(answer.body) : {});
         const agents = objectsIn(lists["slaves"]) as unknown as RegisteredAgent[];

@@ -238,6 +238,17 @@ describe("Mesos masters", () => {
         expect(messages).toEqual(["stands by, registry recovered; m3 leads, 3 agents active"]);
     });
 
+    test("serve only when they have found the leader, although their registry is complete before that", async () => {
+        const alone: MasterHealth = { ...healthy(false), knowsNoLeader: true };
+        const healths = { m1: alone, m2: healthy(true), m3: healthy(false) };
+        const answers = [alone, alone, healthy(false)];
+        const clock = fakeClock(() => (healths.m1 = answers.shift() ?? alone));
+        const strategy = new QuorumStrategy(new MasterQuorum(connect(healths), zookeeper({})), clock);
+        expect((await strategy.readRoles([master("m1")])).get("m1")).toBe("down");
+        await strategy.waitUntilHealthy(prepared(master("m1")));
+        expect(answers).toEqual([]);
+    });
+
     test("are healthy under a leader that leaves last", async () => {
         const healths = { m1: healthy(false), m2: healthy(false), m3: healthy(true) };
         const strategy = new QuorumStrategy(new MasterQuorum(connect(healths), zookeeper({})), fakeClock());

@@ -73,10 +73,10 @@ const slave = (hostname: string, more: object = {}): object => ({
 const zookeeper = (mode: string): TcpServer =>
     createTcpServer((socket) => socket.on("data", () => socket.end(`Zookeeper version: 3.8.0\nMode: ${mode}\n`)));
 
-async function site(slaves: object[]): Promise<SitePlan> {
+async function site(slaves: object[], standby = master(false)): Promise<SitePlan> {
     const [lead, follow, zk] = [
         await listen(createServer(master(true, slaves))),
-        await listen(createServer(master(false))),
+        await listen(createServer(standby)),
         await listen(zookeeper("standalone")),
     ];
     const dead = await listenAsDeadServer();
@@ -128,6 +128,15 @@ test("leaders, agents, load and problems", async () => {
     expect(formatTable(status)).toMatchSnapshot();
     expect(renderPage(status)).toMatchSnapshot();
     expect(JSON.stringify(status)).not.toContain("s3cret");
+});
+
+test("a master that has not found the leader is no standby", async () => {
+    const plan = await site([], (request, response) =>
+        request.url === "/redirect" ? response.writeHead(503).end() : master(false)(request, response),
+    );
+    expect((await readStatus({ stack: "prod", plan, urls: [], now, operator })).problems).toContain(
+        "master on m2 is down: it has not found the leader; check that it reaches ZooKeeper",
+    );
 });
 
 test("without a credential, the leader is unknown", async () => {
