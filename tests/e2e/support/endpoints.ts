@@ -30,9 +30,13 @@ export function fourLetterWord(host: string, word: string, timeoutMs = 800): Pro
 }
 
 /** The part that a ZooKeeper server plays; undefined when it does not serve. */
-export async function zookeeperMode(host: string): Promise<Mode | undefined> {
-    return /^Mode: (leader|follower|standalone)$/m.exec(await fourLetterWord(host, "srvr"))?.[1] as Mode | undefined;
+export async function readMode(host: string, timeoutMs?: number): Promise<Mode | undefined> {
+    const answer = await fourLetterWord(host, "srvr", timeoutMs);
+    return /^Mode: (leader|follower|standalone)$/m.exec(answer)?.[1] as Mode | undefined;
 }
+
+/** Without the second parameter, so that it can be given to `map`. */
+export const zookeeperMode = (host: string): Promise<Mode | undefined> => readMode(host);
 
 /** A session of 10 s at the site's ensemble, or at some of its members. */
 export const openSession = (members: readonly string[] = QUORUM): Promise<ZooKeeperSession> =>

@@ -1,6 +1,6 @@
 /** What the quorums were like all through a run, asked of every server many times a second. */
 import type { ZooKeeperSession } from "../../../clients/zookeeper/session";
-import { leaderBy, type Mode, openSession, zookeeperMode } from "./endpoints";
+import { leaderBy, type Mode, openSession, readMode } from "./endpoints";
 import { on, QUORUM, type Unit } from "./hosts";
 import { pause } from "./steps";
 
@@ -18,11 +18,14 @@ export interface Sample {
 export type Tier = "zookeeper" | "mesos-master";
 
 const PAUSE_MS = 100;
+/** A stopped server refuses at once. On a busy machine, all three may be late. */
+const ANSWER_MS = 3000;
+
+const memberRole = (host: string): Promise<Role> => readMode(host, ANSWER_MS);
 
 /** The role of each master by its own word: it answers, and whether it takes itself for the leader. */
 async function masterRole(host: string): Promise<Role> {
-    // A stopped master refuses at once. On a busy machine, all three may be late.
-    const { answers, leader } = await leaderBy(host, 3000);
+    const { answers, leader } = await leaderBy(host, ANSWER_MS);
     return answers ? (leader === host ? "leader" : "follower") : undefined;
 }
 
@@ -32,7 +35,7 @@ export class History {
     private readonly done: Promise<unknown>;
 
     private constructor() {
-        this.done = Promise.all([this.follow("zookeeper", zookeeperMode), this.follow("mesos-master", masterRole)]);
+        this.done = Promise.all([this.follow("zookeeper", memberRole), this.follow("mesos-master", masterRole)]);
     }
 
     /** What the quorums were like while `work` was done. It asks no longer than that, whatever becomes of the work. */
