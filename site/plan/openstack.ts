@@ -149,20 +149,19 @@ export function planOpenStack({ site, hosts }: PlanContext, services: readonly H
     if (instances.length === 0) return undefined;
     const addressGroups = [...groups.values()].flatMap((project) => project.addressGroups);
     const images = new Set(instances.map(({ image }) => image));
-    const networks = new Set(
-        instances.flatMap(({ failureDomain, extraNetworks }) => [
-            failureDomain.network,
-            ...extraNetworks.map(({ network }) => network),
-        ]),
-    );
+    const mainNetworks = new Set(instances.map(({ failureDomain }) => failureDomain.network));
+    const extraNetworks = new Set(instances.flatMap((one) => one.extraNetworks.map(({ network }) => network)));
     return {
         cluster: site.cluster,
         projects: projects.map((name) =>
             omitUndefined({ name, region: site.place?.regions[name], ...config.projects[name] }),
         ),
         networks: Object.entries(config.networks)
-            .filter(([name]) => networks.has(name))
-            .map(([name, network]) => planNetwork(name, network, projects[0] ?? "")),
+            .filter(([name]) => mainNetworks.has(name) || extraNetworks.has(name))
+            .map(([name, network]) => ({
+                ...planNetwork(name, network, projects[0] ?? ""),
+                ...(!mainNetworks.has(name) && { isExtra: true as const }),
+            })),
         images: Object.entries(config.images)
             .filter(([name]) => images.has(name))
             .map(([name, { id, name: imageName, generation, project }]) => ({

@@ -93,6 +93,8 @@ export interface NetworkPlan {
     readonly subnet?: string;
     readonly cidr?: string;
     readonly gateway?: string;
+    /** Machines have it only as an extra network. @default false */
+    readonly isExtra?: true;
     readonly dns: readonly string[];
     /** External network of its router. */
     readonly routerTo?: { readonly id: string } | { readonly name: string };

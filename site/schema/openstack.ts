@@ -42,7 +42,9 @@ const networkSchema = z
         cidr: cidrText(
             "Range of addresses. Required for a network that is created. For an existing one, it is used to check addresses and to plan security groups. Default: none.",
         ).optional(),
-        gateway: nonEmptyText("Address of the gateway. Default: the first address of `cidr`.").optional(),
+        gateway: nonEmptyText(
+            "Address of the gateway. Default: the first address of `cidr`; none for a new network without a router that only `extraNetworks` name.",
+        ).optional(),
         dns: z.array(z.string().min(1)).default([]).describe("DNS servers for the hosts."),
         router: routerSchema.optional().describe("Router to an external network. Default: none."),
     })

@@ -149,6 +149,18 @@ test("the first member of a quorum waits for the machines of all members", () =>
     );
 });
 
+test.each([
+    [{}, true],
+    [{ gateway: "10.8.0.254" }, undefined],
+    [{ router: { external: "public" } }, undefined],
+])("an extra network offers a default route only if it may lead somewhere: %j", async (fields, noGateway) => {
+    const storage = { cidr: "10.8.0.0/24", project: "q", ...fields };
+    const extraNetworks = [{ network: "storage" }];
+    const site = hybrid({ "openstack networks storage": storage, "hosts vm[1-2] extraNetworks": extraNetworks });
+    const subnet = named(await register(site), "subnet-storage");
+    expect([subnet?.inputs["cidr"], subnet?.inputs["noGateway"]]).toEqual([storage.cidr, noGateway]);
+});
+
 test("each project has its own provider, without credentials", () => {
     const providers = of(all, "pulumi:providers:openstack");
     expect(providers.map(({ name }) => name).sort()).toEqual(["openstack-p", "openstack-q"]);

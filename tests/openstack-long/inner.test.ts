@@ -17,6 +17,7 @@ import {
     serverIds,
 } from "../openstack/support/cloud";
 import { writeApplicationCredential } from "../openstack/support/credentials";
+import { openSession } from "../openstack/support/mishaps";
 import { type CloudSite, HYBRID, newKey, Stack } from "../openstack/support/stack";
 
 const cloudsFile = (): string => join(copyDir(), "clouds.yaml");
@@ -87,7 +88,13 @@ test("network, router, address from outside, bastion, boot volume, XFS and a sec
     expect(head?.image).toBeNull();
     expect(servers.find(({ name }) => name === "work1")?.addresses).toEqual(["10.55.0.21", "10.56.0.21"]);
     expect(await on("work1", "findmnt -no FSTYPE /data; ls /data")).toMatch(/^xfs\n(.*\n)*mesos$/m);
-    expect(await on("work1", "ip -4 -o addr")).toContain("10.55.0.21/24");
+    // cloud-init does this itself if the second network is attached before it starts.
+    const useDhcp = "printf '[Match]\\nType=ether\\n[Network]\\nDHCP=ipv4\\n' >/etc/systemd/network/99-all.network";
+    await on("work1", `${useDhcp}; networkctl reload`);
+    const hasAddress = async (address: string) => (await on("work1", "ip -4 -o addr")).includes(`${address}/24`);
+    await eventually("work1 has its second address", async () => (await hasAddress("10.56.0.21")) || undefined);
+    expect(await hasAddress("10.55.0.21")).toBe(true);
+    expect(await on("work1", "ip -4 route show default")).not.toContain("10.56.0.");
     // Ours on every port, the project's default group on none.
     const common = securityGroups.find(({ name }) => name === "inner-hosts")?.id;
     const byDefault = securityGroups.find(({ name }) => name === "default")?.id;
@@ -222,6 +229,21 @@ test("everything is lost, Pulumi's state as well: one command brings it back fro
     await agent();
     await expectNoOrphans(inner);
     await inner.up("--refresh", "--expect-no-changes");
+});
+
+test("the second network can get a router later", async () => {
+    inner.declare((site) => {
+        site.openstack["images"] = { debian: { name: "debian-12.2", generation: 2 } };
+        Object.assign(site.openstack["networks"] ?? {}, {
+            storage: { cidr: "10.56.0.0/24", router: { external: "provider" } },
+        });
+    });
+    await inner.up();
+    const { askNeutron } = await openSession("lab-two");
+    expect(await askNeutron("GET", "/subnets?name=inner-storage")).toMatchObject({
+        subnets: [{ gateway_ip: "10.56.0.1" }],
+    });
+    await inner.up("--expect-no-changes");
 });
 
 test("destroy leaves nothing but the data volume", async () => {
