@@ -135,8 +135,13 @@ test("after a joint failover with the master, the framework finds the workers of
 
 test("a drain lets a running job and a build finish", async () => {
     await working(FULL);
+    const lostEarlier = await readLostCoreSec();
     await start("good");
     await runOf("good", ({ state }) => state === "running");
+    await eventually(
+        "the build's evictions are counted",
+        async () => (await readLostCoreSec()) > lostEarlier || undefined,
+    );
     const [{ host } = { host: "" }] = await listRunning("builds.good.here");
     declareSite(({ pools: { build } }) => Object.assign(build ?? {}, { overrides: { [host]: { state: "drained" } } }));
     const run = startUp();
