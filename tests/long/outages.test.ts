@@ -32,10 +32,11 @@ describe("without any up", () => {
         const others = QUORUM.filter((host) => host !== victim);
         const readings = await Reader.during(async () => {
             await lab("power-cut", victim);
-            await eventually("the others have a ZooKeeper leader", async () => {
+            const hasLeader = async (): Promise<true | undefined> => {
                 const modes = await Promise.all(others.map(zookeeperMode));
                 return modes.includes("leader") && modes.includes("follower") ? true : undefined;
-            });
+            };
+            await eventually("the others have a ZooKeeper leader", hasLeader, { timeoutSec: 30 });
             const leader = await eventually(
                 "the others agree on a leading master",
                 async () => {
@@ -220,8 +221,19 @@ describe("a third of the hosts", () => {
             { timeoutSec: 120 },
         );
 
-    /** A new leader waits at least ten minutes for an agent that was lost together with the old one, and so does every deployment. */
-    async function moveLeaderOutOfZone(): Promise<void> {
+    /**
+     * A new leader waits at least ten minutes for an agent that was lost together with the old one, and so does every deployment. The loss
+     * of ZooKeeper's leader can end the leading master too: the others notice it only after ten seconds, which is also a session's timeout.
+     */
+    async function moveLeadersOutOfZone(): Promise<void> {
+        if ((await zookeeperMode(M2)) === "leader") {
+            await on(M2, "systemctl stop zookeeper");
+            await eventually("another member leads", async () =>
+                (await Promise.all([M1, M3].map(zookeeperMode))).find((mode) => mode === "leader"),
+            );
+            await on(M2, "systemctl start zookeeper");
+            await healthy();
+        }
         if ((await eventually("a master leads", leadingMaster)) !== M2) return;
         await on(M2, "systemctl restart mesos-master");
         await anotherMasterLeads(M2);
@@ -231,14 +243,13 @@ describe("a third of the hosts", () => {
     beforeAll(async () => {
         write("apps", "lasting", server(0.1));
         await up();
-        await moveLeaderOutOfZone();
+        await moveLeadersOutOfZone();
         await fullCount();
     });
 
     test("a zone is lost: the others serve at full count, what is not in it can be changed, and it comes back by itself", async () => {
         const ids = await agentIds();
-        const { zookeeper } = await healthy();
-        tell(`ZooKeeper on ${M2}: ${zookeeper[M2] ?? "down"}`);
+        await healthy();
         const history = await History.during(async () => {
             await Promise.all(ZONE.map((host) => lab("power-cut", host)));
             await eventually(
@@ -259,9 +270,7 @@ describe("a third of the hosts", () => {
             await Promise.all(ZONE.map(powerOn));
             await healthy();
         });
-        // No member of ZooKeeper serves during an election.
-        if (zookeeper[M2] === "leader") expect(history.longestWithoutLeader("zookeeper")).toBeLessThan(30_000);
-        else expect(history.fewestServing("zookeeper")).toBeGreaterThanOrEqual(2);
+        expect(history.fewestServing("zookeeper")).toBeGreaterThanOrEqual(2);
         expect(history.fewestServing("mesos-master")).toBeGreaterThanOrEqual(2);
         expect(Object.keys(await agentIds()).sort()).toEqual([A1, A2, A3]);
         // An agent that was declared lost comes back under its old id.
