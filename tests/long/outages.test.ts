@@ -107,7 +107,7 @@ describe("an agent loses its power around a change of its pool", () => {
         await lab("power-cut", "bm4");
         const { code, text } = await running.ended;
         expect(code).not.toBe(0);
-        expect(text).toMatch(/bm4: (preflight|files, then units|health|final check): .*\n\s*fix: /);
+        expect(text).toMatch(/bm4: (preflight|files, then units|health|test task|final check): .*\n\s*fix: /);
         expect(text).toMatch(/bm5: not changed: the rollout of pool\/build stopped at bm4 \(/);
         expect(text).not.toMatch(/^\s+at .*\.js:\d+/m);
         // The other host of the pool was left as it was.
