@@ -77,7 +77,7 @@ export class MasterQuorum implements QuorumService {
         const answers = await Promise.all(places.map((master) => client.getHealth(master)));
         const healths = new Map<string, MasterHealth | undefined>();
         places.forEach(({ name }, index) => healths.set(name, answers[index] ?? healths.get(name)));
-        // A master that has not found the leader is of no use to it.
+        // A master that has not found the leader is not part of its quorum.
         if (findLeader(healths) !== undefined)
             for (const [name, health] of healths) if (health?.knowsNoLeader) healths.set(name, undefined);
         return healths;

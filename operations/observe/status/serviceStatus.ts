@@ -108,7 +108,7 @@ interface MasterReading {
     readonly isAlone?: boolean;
 }
 
-/** While no master leads, that is the problem to report, and not each master. */
+/** Without a leader, no master can know one, so only the missing leader is reported. */
 export const masterStatus = ({ status, isAlone }: MasterReading, leader: LeadingMaster | undefined): ServiceStatus =>
     isAlone === true && leader !== undefined
         ? { ...status, state: "down", trouble: "it has not found the leader; check that it reaches ZooKeeper" }

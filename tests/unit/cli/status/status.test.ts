@@ -130,7 +130,7 @@ test("leaders, agents, load and problems", async () => {
     expect(JSON.stringify(status)).not.toContain("s3cret");
 });
 
-test("a master that has not found the leader is no standby", async () => {
+test("a master that has not found the leader is reported as down", async () => {
     const plan = await site([], (request, response) =>
         request.url === "/redirect" ? response.writeHead(503).end() : master(false)(request, response),
     );

@@ -116,7 +116,7 @@ class Engine:
         self.running: Dict[int, Place] = {}
         self._blocked: Set[str] = set()
         self.names = HostNames(settings.get("hostNamesFile"))
-        # The time of all tasks that have lost their worker, by step.
+        # Seconds of work lost with workers, by step.
         self._lost_sec: Dict[int, float] = {}
         # Of all hosts that have run a task.
         self.addresses: Dict[str, str] = {}
