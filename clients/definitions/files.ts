@@ -4,6 +4,8 @@
  */
 import { isObject, type Json, type JsonObject, objectsIn } from "../../common/json";
 import { findJsonFault } from "../../common/source/jsonSyntax";
+import { readPlainJson } from "../../common/source/plainJson";
+import type { Position } from "../../common/source/positions";
 import { normalizeText, type SourceFault } from "../../common/source/text";
 import { YamlReader } from "../../common/source/yamlReader";
 import { flattenGroup, type GroupSettings } from "../marathon/definitions/group";
@@ -86,6 +88,18 @@ function unwrap(document: Json): Json[] {
     return containers === undefined && isObject(spec) && spec["containers"] !== undefined ? [spec] : [document];
 }
 
+interface ReadYaml {
+    readonly reader: YamlReader;
+    readonly documents: readonly Json[];
+}
+
+/** JSON is YAML too, and this reader finds lines and repeated keys. */
+function readYaml(text: string): ReadYaml {
+    const reader = new YamlReader(text);
+    const values = reader.parse().map((document) => reader.readDocument(document));
+    return { reader, documents: values.filter((value) => value !== null).flatMap(unwrap) };
+}
+
 class DefinitionReader {
     public readonly definitions: Definition[] = [];
     public readonly groups: GroupSettings[] = [];
@@ -101,31 +115,40 @@ class DefinitionReader {
     public readFile(file: SourceFile): void {
         const { path } = file;
         const text = normalizeText(file.text);
-        const jsonFault = /\.json$/i.test(path) && text.trim() !== "" ? findJsonFault(text) : undefined;
-        if (jsonFault !== undefined) {
-            this.refuseFile("FILE_JSON", path, jsonFault);
-            return;
-        }
-        // JSON is YAML too, and this reader finds lines and repeated keys.
-        const reader = new YamlReader(text);
-        const values = reader.parse().map((document) => reader.readDocument(document));
-        for (const fault of reader.faults)
-            this.refuseFile(fault.kind === "duplicate" ? "FILE_KEY_TWICE" : "FILE_YAML", path, fault);
-        if (reader.faults.length > 0) return;
-        for (const { message, fix, line } of reader.slips)
-            this.findings.all.push({ severity: "warning", code: "FILE_TEXT", path, message, fix, file: path, line });
-        const documents = values.filter((value) => value !== null).flatMap(unwrap);
+        let yaml: ReadYaml | undefined;
+        const readWithLines = (): ReadYaml => (yaml ??= readYaml(text));
+        const plain = readPlainJson(text);
+        if (plain === undefined && !this.checkText(path, text, readWithLines)) return;
+        const documents = plain === undefined ? readWithLines().documents : unwrap(plain);
         if (documents.length === 0) this.emptyFiles.push(path);
         const filler = new ValueFiller(this.values, this.findings);
         documents.forEach((document, index) => {
             const source = documents.length > 1 ? `${path}#${index + 1}` : path;
-            this.sources.add(source, { file: path, positions: reader.positions, document });
+            const findPosition = (keys: readonly string[]): Position | undefined =>
+                readWithLines().reader.positions.find(readWithLines().documents[index], keys);
+            this.sources.add(source, { file: path, findPosition });
             if (isObject(document)) this.addDocument(filler.fillDocument(document, source), source);
             else
                 this.findings.refuse("FILE_NOT_A_MAP", source, "contains no definition: a definition is a map", {
                     value: document,
                 });
         });
+    }
+
+    /** @returns whether the text can be read */
+    private checkText(path: string, text: string, readWithLines: () => ReadYaml): boolean {
+        const jsonFault = /\.json$/i.test(path) && text.trim() !== "" ? findJsonFault(text) : undefined;
+        if (jsonFault !== undefined) {
+            this.refuseFile("FILE_JSON", path, jsonFault);
+            return false;
+        }
+        const { faults, slips } = readWithLines().reader;
+        for (const fault of faults)
+            this.refuseFile(fault.kind === "duplicate" ? "FILE_KEY_TWICE" : "FILE_YAML", path, fault);
+        if (faults.length > 0) return false;
+        for (const { message, fix, line } of slips)
+            this.findings.all.push({ severity: "warning", code: "FILE_TEXT", path, message, fix, file: path, line });
+        return true;
     }
 
     private refuseFile(code: string, path: string, { line, message, fix }: SourceFault): void {

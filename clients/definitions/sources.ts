@@ -1,13 +1,11 @@
 /** Finds the file and the line of an issue in a definition. */
 import type { Issue } from "../../common/issue";
-import type { Json } from "../../common/json";
-import { locateIssues, type Place, type Positions } from "../../common/source/positions";
+import { locateIssues, type Place, type Position } from "../../common/source/positions";
 
 interface Source {
     readonly file: string;
-    readonly positions: Positions;
-    /** As it was read, before the stack's values are filled in. */
-    readonly document: Json;
+    /** Of the entry at a path in the definition; if it is missing, of the nearest entry around it. */
+    readonly findPosition: (keys: readonly string[]) => Position | undefined;
 }
 
 export class DefinitionSources {
@@ -34,7 +32,7 @@ export class DefinitionSources {
             const source = this.sources.get(path.slice(0, end));
             if (source === undefined) continue;
             const keys = path.slice(end).match(/[^/()]+/g) ?? [];
-            return { file: source.file, position: source.positions.find(source.document, keys), key: keys.at(-1) };
+            return { file: source.file, position: source.findPosition(keys), key: keys.at(-1) };
         }
         return undefined;
     }
