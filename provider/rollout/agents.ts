@@ -1,50 +1,30 @@
 /** Changes Mesos agents: most changes restart an agent in place, others drain it first, and some give it a new id. */
-import type { Agent, HeldTask, MesosClient } from "../../clients/mesos/client";
-import { CancelledError, endWaitIfCancelled } from "../../common/cancellation";
+import type { Agent, MesosClient } from "../../clients/mesos/client";
 import { type Clock, realClock } from "../../common/clock";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { adviseConsent } from "../../common/consent";
-import { firstLine, HostError } from "../../common/errors";
+import { firstLine } from "../../common/errors";
 import { type Issue, makeIssue } from "../../common/issue";
 import { askTwice, lookUp } from "../../common/lookup";
-import { waitFor } from "../../common/poll";
 import { isRefusedByMasters } from "../../site/change/secretChange";
-import { isOlderVersion } from "../../site/checks/versions";
 import { allowsChange, hasConsent } from "../gate/consent";
 import type { Gate } from "../gate/gate";
 import { unknownError } from "../gate/unknown";
 import type { HostConfigInputs } from "../host/config";
 import { agentIdentityPaths } from "../host/inspect";
+import { AgentDrainer, FIRST_DRAINING, isDeactivated } from "./agentDrains";
 import { findReplacedKey, findStrandedExecutors, newIdReason, previewAgentChange, serviceOf } from "./agentEffects";
 import type { AgentTester } from "./agentTest";
 import { findUnfitReservations, refuseAgentLoss } from "./agentVolumes";
-import { drainError, isForgotten, removalError } from "./drainErrors";
+import { isForgotten, removalError } from "./drainErrors";
 import { MissedPings } from "./missedPings";
 import type { ServiceMover } from "./moving";
 import { planPoolWaves, type Role } from "./order";
-import { waitForRunningWork } from "./runningWork";
 import { healthError, type ObservedService, type PreparedHost, type Strategy, waitForHost } from "./strategy";
 
 /** How long one answer of the master serves all hosts of a refresh, milliseconds. */
 const CACHE_MS = 5000;
-/** The master learns of the last task's end some time after the grace period. */
-const DRAIN_MARGIN_SEC = 60;
-/** How often a drain is checked for being stuck. */
-const STUCK_DRAIN_MS = 10_000;
-
-/** Every version of Marathon puts the UUID of an instance into the ids of its tasks. */
-const MARATHON_TASK = /\.(instance-|marathon-)?[0-9a-f]{8}-[0-9a-f]{4}-/;
-
 const maxUnavailableOf = ([first]: readonly PreparedHost[]): number => first?.config.rollout.maxUnavailable ?? 1;
-
-/** First version of Mesos that can drain agents. */
-const FIRST_DRAINING = "1.9";
-
-const cannotDrain = (version: string | undefined): boolean =>
-    version !== undefined && isOlderVersion(version, FIRST_DRAINING);
-
-/** Whether the agent was told to take no more tasks. */
-const isDeactivated = ({ deactivated, drain }: Agent): boolean => deactivated || drain !== undefined;
 
 /** Until it has restarted, the masters know an agent by its previous name. */
 function underOldName(host: PreparedHost): PreparedHost {
@@ -52,38 +32,23 @@ function underOldName(host: PreparedHost): PreparedHost {
     return { ...host, config: { ...config, service: { ...serviceOf(config), hostname: serviceOf(before).hostname } } };
 }
 
-/**
- * The master does not notice that a drain is over when the last tasks leave with their framework's teardown. Another DRAIN_AGENT makes
- * it look (the callers of `checkAndTransitionDrainingAgent` in Mesos' src/master).
- */
-async function endStuckDrain(client: MesosClient, agentId: string, graceSec: number): Promise<void> {
-    if ((await client.listTasks(agentId)).length === 0) await client.drainAgent(agentId, graceSec);
-}
-
 export class AgentStrategy implements Strategy {
     public readonly isQuorum = false;
     /** Each agent's registration before its restart: only a newer one shows that it is back. */
     private readonly oldRegistrations = new Map<string, string>();
-    /** Ids of agents that this run has deactivated. The others were deactivated by an interrupted run. */
-    private readonly deactivated = new Set<string>();
     private readonly missedPings: MissedPings;
+    private readonly drainer: AgentDrainer;
     private cache: { readonly agents: Promise<readonly Agent[]>; readonly until: number } | undefined;
 
     public constructor(
         private readonly connect: (config: HostConfigInputs) => MesosClient,
-        private readonly serviceMover: ServiceMover,
+        serviceMover: ServiceMover,
         private readonly gate: Pick<Gate, "budget" | "listReplaced">,
         private readonly clock: Clock = realClock,
         private readonly tester?: Pick<AgentTester, "testAgent">,
     ) {
         this.missedPings = new MissedPings(clock);
-    }
-
-    /** The agent that is registered with the host's name; of several, the active one, or else one that is not drained. */
-    private async findAgent(config: HostConfigInputs): Promise<Agent | undefined> {
-        const agents = await this.connect(config).listAgents();
-        const found = agents.filter(({ hostname }) => hostname === serviceOf(config).hostname);
-        return found.find(({ active }) => active) ?? found.find(({ drain }) => drain !== "DRAINED") ?? found[0];
+        this.drainer = new AgentDrainer(connect, serviceMover, gate, clock);
     }
 
     public async readRoles(configs: readonly HostConfigInputs[]): Promise<ReadonlyMap<string, Role>> {
@@ -105,7 +70,7 @@ export class AgentStrategy implements Strategy {
             ({ before, config }) =>
                 before !== undefined && serviceOf(config).drained === true && serviceOf(before).drained !== true,
         );
-        await this.deactivateAll(drained);
+        await this.drainer.deactivateAll(drained);
         // Agents that the masters refuse are away already, and lose their tasks if they stay away too long: all change at once.
         const refused = batch.filter(({ before, config }) => before && isRefusedByMasters(before.files, config.files));
         const others = batch.filter((host) => !refused.includes(host));
@@ -113,65 +78,9 @@ export class AgentStrategy implements Strategy {
         return [...(refused.length > 0 ? [refused] : []), ...planPoolWaves(candidates, maxUnavailableOf(batch))];
     }
 
-    /** Deactivates several agents before the first one is drained: its tasks would otherwise move to the next one. */
-    private async deactivateAll(hosts: readonly PreparedHost[]): Promise<void> {
-        const [first] = hosts;
-        if (first === undefined || hosts.length === 1) return;
-        const client = this.connect(first.config);
-        const agents = (await client.listAgents()).filter(({ active }) => active);
-        for (const host of hosts) {
-            const agent = agents.find(({ hostname }) => hostname === serviceOf(host.config).hostname);
-            if (agent === undefined) continue;
-            await client.deactivateAgent(agent.id);
-            this.deactivated.add(agent.id);
-            host.info("gets no more tasks");
-        }
-    }
-
-    /** Stops new work, moves services, and lets running work finish. */
-    private async vacateAgent(host: PreparedHost, client: MesosClient, agent: Agent): Promise<void> {
-        const deadlineMs = this.clock.now() + serviceOf(host.config).drainGraceSec * 1000;
-        if (!agent.deactivated) {
-            await client.deactivateAgent(agent.id);
-            this.deactivated.add(agent.id);
-        }
-        await this.moveServices(host, client, agent);
-        await waitForRunningWork(host, { client, agentId: agent.id }, deadlineMs, this.clock);
-    }
-
-    /** Starts the agent's Marathon tasks elsewhere before the drain ends them. */
-    private async moveServices(host: PreparedHost, client: MesosClient, agent: Agent): Promise<void> {
-        const marathon = [host.config.marathon, host.before?.marathon].filter((endpoint) => endpoint !== undefined);
-        if (marathon.length === 0) return;
-        // Saves the wait for a Marathon that is gone, as in a `destroy`.
-        const tasks = await lookUp(client.listTasks(agent.id));
-        if (tasks.kind === "known" && !tasks.value.some(({ id }) => MARATHON_TASK.test(id))) return;
-        try {
-            await this.serviceMover.moveServices(marathon, {
-                agentId: agent.id,
-                resumed: !this.deactivated.has(agent.id),
-                timeoutSec: host.config.rollout.healthTimeoutSec,
-                hasOthers: async () =>
-                    (await client.listAgents()).some((other) => other.active && !isDeactivated(other)),
-                info: (line) => host.info(line),
-                warn: (line) => host.warn(line),
-            });
-        } catch (error) {
-            if (error instanceof CancelledError) throw error;
-            const hasLeftWithMachine = this.gate
-                .listReplaced(host.config)
-                .some(({ service }) => service.kind === "marathon");
-            if (!hasLeftWithMachine && !allowsChange(host.config, "unchecked", host.host)) {
-                host.warn("takes no new tasks until this change is finished, or undone with up --refresh");
-                throw unknownError(host.config, "whether Marathon's tasks can start elsewhere", firstLine(error));
-            }
-            host.warn(`services are not started elsewhere first: ${firstLine(error)}`);
-        }
-    }
-
     /** Counts the agent against its pool's budget, and notes its registration. */
     private async admitRestart({ host, config, before, seen }: PreparedHost): Promise<void> {
-        const found = await lookUp(this.findAgent(config));
+        const found = await lookUp(this.drainer.findAgent(config));
         const isRunning = Object.values(seen.units).some(({ active }) => active);
         const isHarmless = before === undefined || !isRunning || isRefusedByMasters(before.files, config.files);
         if (found.kind === "unknown" && !isHarmless && !allowsChange(config, "unchecked", host))
@@ -213,79 +122,15 @@ export class AgentStrategy implements Strategy {
         return unfit;
     }
 
-    public async drainAgent(host: PreparedHost): Promise<void> {
-        const client = this.connect(host.config);
-        const agent = await this.findAgent(host.config);
-        if (agent === undefined || agent.drain === "DRAINED") return;
-        // A deactivated agent is not active either, but may have tasks.
-        const isLost = !agent.active && (!agent.deactivated || host.isUnreachable === true);
-        // A lost machine is created again, and an agent that is behind may be refused until it has changed: neither can be drained.
-        const cannotReturn = host.comesBack === true || host.before?.isBehind === true || isForgotten(host);
-        if ((isLost && cannotReturn) || host.config.offline === true) return;
-        const { drainGraceSec, drained } = serviceOf(host.config);
-        const oldVersion = await this.findOldVersion(host.config, agent);
-        if (oldVersion !== undefined) {
-            const reason = `Mesos ${oldVersion} cannot drain agents`;
-            if (drained === true || !allowsChange(host.config, "tasks", host.host))
-                throw new HostError(host.host, "drain", reason, `install Mesos ${FIRST_DRAINING} or newer first`);
-            host.warn(`${reason}: the agent's tasks end when it stops`);
-            return;
-        }
-        host.info(`drains (tasks have up to ${drainGraceSec} s to end)`);
-        if (agent.drain === undefined) {
-            // Nothing runs on an agent that is away.
-            if (agent.active || agent.deactivated) await this.vacateAgent(host, client, agent);
-            await client.drainAgent(agent.id, drainGraceSec);
-        }
-        await this.waitUntilDrained(host, agent.id, drainGraceSec);
-        host.info("drained");
-    }
-
-    /** @returns the version of the master or the agent, if it cannot drain */
-    private async findOldVersion(config: HostConfigInputs, agent: Agent | undefined): Promise<string | undefined> {
-        const version = await this.connect(config)
-            .readVersion()
-            .catch(() => undefined);
-        return [version, agent?.version].find(cannotDrain);
-    }
-
-    private async waitUntilDrained(host: PreparedHost, agentId: string, graceSec: number): Promise<void> {
-        const client = this.connect(host.config);
-        let checkedMs = this.clock.now();
-        const isDrained = async (): Promise<true | undefined> => {
-            endWaitIfCancelled(`Mesos goes on draining ${host.host}`);
-            // A change of leader or a lost answer does not end a drain.
-            const agents = await client.listAgents().catch(() => undefined);
-            const now = agents?.find(({ id }) => id === agentId);
-            if (now?.drain === "DRAINING" && this.clock.now() - checkedMs >= STUCK_DRAIN_MS) {
-                checkedMs = this.clock.now();
-                await endStuckDrain(client, agentId, graceSec).catch(() => undefined);
-            }
-            return agents !== undefined && (now === undefined || now.drain === "DRAINED") ? true : undefined;
-        };
-        const timeoutSec = graceSec + DRAIN_MARGIN_SEC;
-        const createError = (tasks: readonly HeldTask[] = []): HostError =>
-            drainError(host.host, agentId, timeoutSec, tasks);
-        await waitFor(isDrained, timeoutSec, createError, { clock: this.clock }).catch(async (error: unknown) => {
-            if (error instanceof CancelledError) throw error;
-            throw createError(await client.listTasks(agentId).catch(() => []));
-        });
-    }
-
-    /** Mesos cannot stop a drain: it reactivates an agent only when all of its tasks have ended. */
-    private async finishEarlierDrain(host: PreparedHost): Promise<void> {
-        const agent = await this.findAgent(host.config).catch(() => undefined);
-        if (agent?.drain !== "DRAINING") return;
-        const graceSec = [host.config, host.before ?? host.config].map((config) => serviceOf(config).drainGraceSec);
-        host.info("is still being drained, and takes tasks again when its present tasks have ended");
-        await this.waitUntilDrained(host, agent.id, Math.max(...graceSec));
+    public drainAgent(host: PreparedHost): Promise<void> {
+        return this.drainer.drainAgent(host);
     }
 
     /** Waits until the agent has registered since its restart, and `isReady` agrees. */
     private waitForAgent(host: PreparedHost, isReady: (agent: Agent) => Promise<boolean> | boolean): Promise<Agent> {
         const { config } = host;
         const findReady = async (): Promise<Agent | undefined> => {
-            const agent = await this.findAgent(config).catch(() => undefined);
+            const agent = await this.drainer.findAgent(config).catch(() => undefined);
             const isBack = agent !== undefined && agent.registration !== this.oldRegistrations.get(host.host);
             return isBack && (await isReady(agent)) ? agent : undefined;
         };
@@ -305,7 +150,7 @@ export class AgentStrategy implements Strategy {
         const { config } = host;
         const shouldBeDrained = serviceOf(config).drained === true;
         if (this.oldRegistrations.has(host.host)) await this.outlastMissedPings(host);
-        if (!shouldBeDrained) await this.finishEarlierDrain(host);
+        if (!shouldBeDrained) await this.drainer.finishEarlierDrain(host);
         let isReactivated = false;
         const isHealthy = async (agent: Agent): Promise<boolean> => {
             if (shouldBeDrained) return agent.active || isDeactivated(agent);
@@ -343,7 +188,7 @@ export class AgentStrategy implements Strategy {
         if (reason === undefined || (!isDrainedNow && hasConsent(config, "tasks", config.host))) return [];
         const agents = await this.listAgentsCached(before).catch(() => []);
         const agent = agents.find(({ hostname, active }) => active && hostname === serviceOf(before).hostname);
-        const version = await this.findOldVersion(before, agent);
+        const version = await this.drainer.findOldVersion(before, agent);
         if (version === undefined) return [];
         const subject = `${config.rollout.tier}, ${config.host}`;
         return [
@@ -374,7 +219,7 @@ export class AgentStrategy implements Strategy {
         confirmed: boolean,
     ): Promise<ReadonlyMap<string, Error>> {
         // If the masters do not answer, each drain reports it.
-        await this.deactivateAll(leaving).catch(() => undefined);
+        await this.drainer.deactivateAll(leaving).catch(() => undefined);
         const refusals = new Map<string, Error>();
         const limit = new ConcurrencyLimit(maxUnavailableOf(leaving));
         await Promise.all(
@@ -398,7 +243,7 @@ export class AgentStrategy implements Strategy {
 
     /** The id never comes back, so the master need not wait for it. */
     public async finishRemoval(host: PreparedHost): Promise<void> {
-        const agent = await this.findAgent(host.config).catch((error: unknown) => {
+        const agent = await this.drainer.findAgent(host.config).catch((error: unknown) => {
             host.warn(`its agent is not marked gone, so the masters will list it as unreachable: ${firstLine(error)}`);
             return undefined;
         });
