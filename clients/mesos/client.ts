@@ -9,12 +9,13 @@ import type { Credential } from "../credential";
 import { AgentClient } from "./agent";
 import { agentRequests, MAX_AGENTS_OF_SMALL_SITE } from "./agentTasks";
 import { parseDurationSec } from "./flagRules";
-import { knowsNoLeader, type Leader, LeaderFinder, type MasterAddress } from "./leader";
+import { type Leader, LeaderFinder, type MasterAddress } from "./leader";
 import { changeInTurn, windowsIn, withoutMachine } from "./maintenance";
+import { type MasterHealth, readMasterHealth } from "./masterHealth";
 import { type MesosRequest, type MesosResponse, type MesosTransport, NotSentError, requestMesos } from "./request";
 import { hasServiceLabel } from "./tasks";
 
-export type { MasterAddress };
+export type { MasterAddress, MasterHealth };
 
 export interface Agent {
     readonly id: string;
@@ -48,17 +49,6 @@ export interface Framework {
     readonly principal: string;
     /** Number of tasks that have not ended. */
     readonly tasks: number;
-}
-
-export interface MasterHealth {
-    readonly elected: boolean;
-    /** Its replica of the registry is complete. */
-    readonly recovered: boolean;
-    /** While another master leads, this means that it has not reached ZooKeeper. @default false */
-    readonly knowsNoLeader?: true;
-    readonly activeAgents: number;
-    /** The master does not accept the credential, or withholds its metrics otherwise, so that only `elected` is known. @default false */
-    readonly rejectsCredential?: true;
 }
 
 /** How the master notices a lost agent. */
@@ -180,31 +170,8 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
         return this.send(master, { ...request, credential: previousOperator }, this.options);
     }
 
-    public async getHealth(master: MasterAddress): Promise<MasterHealth | undefined> {
-        const response = await this.sendRequest(master, { path: "/metrics/snapshot" }).catch(() => undefined);
-        if (response === undefined) return undefined;
-        const { status, body } = response;
-        if (status !== 200) return this.getPublicHealth(master, status);
-        const metrics = JSON.parse(body) as Record<string, number>;
-        const elected = metrics["master/elected"] === 1;
-        const ask = (path: string): Promise<MesosResponse> => this.sendRequest(master, { path });
-        const isAlone = !elected && (await knowsNoLeader(ask).catch(() => true));
-        return {
-            elected,
-            ...(isAlone && { knowsNoLeader: true }),
-            recovered: metrics["registrar/log/recovered"] === 1,
-            activeAgents: metrics["master/slaves_active"] ?? 0,
-        };
-    }
-
-    /** A master that withholds its metrics is not down. It redirects to the leader without a credential, too. */
-    private async getPublicHealth(master: MasterAddress, status: number): Promise<MasterHealth | undefined> {
-        if (![401, 403, 500].includes(status)) return undefined;
-        const response = await this.send(master, { path: "/redirect" }, this.options).catch(() => undefined);
-        const leader = /^(?:https?:)?\/\/([^/:]+)/.exec(response?.location ?? "")?.[1];
-        if (leader === undefined) return undefined;
-        const elected = leader === master.name || leader === master.address;
-        return { elected, recovered: true, activeAgents: 0, rejectsCredential: true };
+    public getHealth(master: MasterAddress): Promise<MasterHealth | undefined> {
+        return readMasterHealth(master, (path) => this.sendRequest(master, { path }));
     }
 
     /** @returns the leader's response, whatever its status */

@@ -32,13 +32,6 @@ function readVersion(body: string): string | undefined {
     return answer.get_version?.version_info?.version;
 }
 
-/**
- * A master that has not reached ZooKeeper is neither a candidate nor a replica of the registry. Its metrics do not show that: with an
- * intact log, `registrar/log/recovered` is 1 from the start (src/log/recover.cpp of Mesos).
- */
-export const knowsNoLeader = async (ask: (path: string) => Promise<MesosResponse>): Promise<boolean> =>
-    (await ask("/redirect")).status === 503;
-
 export class LeaderFinder {
     private current: Promise<Leader> | undefined;
 

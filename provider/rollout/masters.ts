@@ -1,5 +1,6 @@
 /** The Mesos masters of a site, as a quorum. */
 import type { MasterAddress, MasterHealth, MesosClient } from "../../clients/mesos/client";
+import { isOutsideQuorum } from "../../clients/mesos/masterHealth";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
 import { HostError } from "../../common/errors";
 import { formatIssues, type Issue } from "../../common/issue";
@@ -77,9 +78,8 @@ export class MasterQuorum implements QuorumService {
         const answers = await Promise.all(places.map((master) => client.getHealth(master)));
         const healths = new Map<string, MasterHealth | undefined>();
         places.forEach(({ name }, index) => healths.set(name, answers[index] ?? healths.get(name)));
-        // A master that has not found the leader is not part of its quorum.
-        if (findLeader(healths) !== undefined)
-            for (const [name, health] of healths) if (health?.knowsNoLeader) healths.set(name, undefined);
+        const hasLeader = findLeader(healths) !== undefined;
+        for (const [name, health] of healths) if (isOutsideQuorum(health, hasLeader)) healths.set(name, undefined);
         return healths;
     }
 

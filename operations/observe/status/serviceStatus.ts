@@ -2,7 +2,7 @@
 import type { Credential } from "../../../clients/credential";
 import { type DiscoveryReport, readDiscoveryReport } from "../../../clients/discoveryReport";
 import { roundAmount } from "../../../clients/mesos/amounts";
-import { knowsNoLeader } from "../../../clients/mesos/leader";
+import { askForLeader, isOutsideQuorum } from "../../../clients/mesos/masterHealth";
 import { type MesosResponse, requestMesos } from "../../../clients/mesos/request";
 import { requestText } from "../../../clients/http/request";
 import { probeClient } from "../../../clients/probe";
@@ -104,15 +104,13 @@ export const doubtSilence = (status: ServiceStatus): ServiceStatus =>
 interface MasterReading {
     readonly status: ServiceStatus;
     readonly leader?: LeadingMaster;
-    /** It knows no leader. */
-    readonly isAlone?: boolean;
+    readonly knowsNoLeader?: boolean;
 }
 
-/** Without a leader, no master can know one, so only the missing leader is reported. */
-export const masterStatus = ({ status, isAlone }: MasterReading, leader: LeadingMaster | undefined): ServiceStatus =>
-    isAlone === true && leader !== undefined
-        ? { ...status, state: "down", trouble: "it has not found the leader; check that it reaches ZooKeeper" }
-        : status;
+export const masterStatus = (reading: MasterReading, leader: LeadingMaster | undefined): ServiceStatus =>
+    isOutsideQuorum(reading, leader !== undefined)
+        ? { ...reading.status, state: "down", trouble: "it has not found the leader; check that it reaches ZooKeeper" }
+        : reading.status;
 
 export async function readMaster(
     spec: HostSpec,
@@ -139,7 +137,10 @@ export async function readMaster(
         }
         const metrics = JSON.parse(snapshot.body) as Record<string, number>;
         if (metrics["master/elected"] !== 1)
-            return { status: { what, version, state: "follower" }, isAlone: await knowsNoLeader(ask) };
+            return {
+                status: { what, version, state: "follower" },
+                knowsNoLeader: (await askForLeader(ask)) === undefined,
+            };
         const answer = await ask("/slaves");
         const lists = asObject(answer.status === 200 ? JSON.parse(answer.body) : {});
         const agents = objectsIn(lists["slaves"]) as unknown as RegisteredAgent[];
