@@ -43,13 +43,14 @@ export class GroupsApi {
         const members = [...specs.values()].filter((spec) => parentOf(spec.id) === id);
         const settings = groups.get(id);
         const newest = members.map(({ version }) => version).sort().pop();
+        const dependencies = [...(settings?.dependencies ?? [])];
         return {
             id,
             apps: members.filter(({ kind }) => kind === "app").map(appBody),
             pods: members.filter(({ kind }) => kind === "pod").map(podBody),
             groups: this.listSubgroups(id).map((below) => this.groupBody(below)),
             // The real server keeps a set, and loses the order of more than four.
-            dependencies: (settings?.dependencies ?? []).length > 4 ? (settings?.dependencies ?? []).toReversed() : [...(settings?.dependencies ?? [])],
+            dependencies: dependencies.length > 4 ? dependencies.reverse() : dependencies,
             version: settings?.version || newest || new Date(0).toISOString(),
             // Only a top-level group has this field.
             ...(id.lastIndexOf("/") === 0 && id !== "/" && { enforceRole: settings?.enforceRole ?? false }),

@@ -42,8 +42,8 @@ const isSuitable = (disk: Disk, { type, sizeMiB, maxSizeMiB = Infinity, constrai
 export function takeDisks(disks: readonly Disk[], demands: readonly DiskDemand[]): readonly Disk[] | undefined {
     const countSuitable = (demand: DiskDemand): number => disks.filter((disk) => isSuitable(disk, demand)).length;
     let left = disks;
-    for (const demand of demands.toSorted((a, b) => countSuitable(a) - countSuitable(b) || b.sizeMiB - a.sizeMiB)) {
-        const taken = left.toSorted((a, b) => a.sizeMiB - b.sizeMiB).find((disk) => isSuitable(disk, demand));
+    for (const demand of [...demands].sort((a, b) => countSuitable(a) - countSuitable(b) || b.sizeMiB - a.sizeMiB)) {
+        const taken = [...left].sort((a, b) => a.sizeMiB - b.sizeMiB).find((disk) => isSuitable(disk, demand));
         if (taken === undefined) return undefined;
         const rest = taken.type === "mount" ? [] : [{ ...taken, sizeMiB: taken.sizeMiB - demand.sizeMiB }];
         left = [...left.filter((disk) => disk !== taken), ...rest];

@@ -56,7 +56,7 @@ export class StoreReader {
     public async readOldOrders(build: string): Promise<BuildOrders> {
         const runs = (await new ReleasesClient(this.url).listRuns(build)) ?? (await this.listOldestRuns(build));
         const released = isCandidate({ build }) ? [] : runs.filter(({ standing }) => standing === "released");
-        const latestFirst = released.toSorted((a, b) => Number(b.isLatest) - Number(a.isLatest));
+        const latestFirst = released.sort((a, b) => Number(b.isLatest) - Number(a.isLatest));
         return { runs, succession: latestFirst.map(({ run }) => run) };
     }
 
