@@ -7,7 +7,7 @@ import { routeOf } from "../../clients/ssh/connection";
 import { dialPort, startTls } from "../../clients/ssh/dial";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
-import { firstLine, HostError } from "../../common/errors";
+import { firstLine, HostError, HostUnreachableError } from "../../common/errors";
 import { quoteForShell } from "../../common/formats/shell";
 import { asObject, objectsIn } from "../../common/json";
 import { maskPasswords } from "../../common/masking";
@@ -23,7 +23,7 @@ type TestedAgent = Pick<Agent, "id" | "hostname">;
 
 /** Masters make offers every second, and most frameworks answer theirs at once. */
 const OFFER_TIMEOUT_SEC = 15;
-/** Behind a bastion, each test keeps an `ssh` running. */
+/** Behind a bastion, a test may keep an `ssh` running. */
 const MAX_TESTS_AT_ONCE = 32;
 const IMAGE = "pulumi-mesos-test:2";
 
@@ -127,7 +127,10 @@ export class AgentTester {
         });
     }
 
-    /** Mesos reports little more than "Executor terminated". The executor's own reason is in the sandbox. */
+    /**
+     * Mesos reports little more than "Executor terminated". The executor's own reason is in the sandbox.
+     * @throws {HostUnreachableError} which explains the failure better than the task's last state
+     */
     private async readErrors(
         config: HostConfigInputs,
         agent: TestedAgent,
@@ -136,7 +139,11 @@ export class AgentTester {
         const { workDir } = config.service as AgentService;
         const file = `${workDir}/slaves/${agent.id}/frameworks/${frameworkId}/executors/${taskId}/runs/latest/stderr`;
         const script = `grep -v '^ *@ ' ${quoteForShell(file)} | tail -n 8`;
-        const text = (await this.runScript(config, "read the task's errors", script).catch(() => "")).trim();
+        const output = await this.runScript(config, "test task", script).catch((error: unknown) => {
+            if (error instanceof HostUnreachableError) throw error;
+            return "";
+        });
+        const text = output.trim();
         return text === "" ? "" : `\n  the end of its stderr:\n    ${maskPasswords(text).replaceAll("\n", "\n    ")}`;
     }
 
