@@ -7,7 +7,7 @@ import type { TaskListing } from "./tasks";
 /** Up to this size, the master's whole list is read: it also has the tasks of agents that are gone. */
 export const MAX_AGENTS_OF_SMALL_SITE = 200;
 
-/** Behind a bastion, each request is a process. */
+/** Behind a bastion, a request may take a process. */
 export const agentRequests = new ConcurrencyLimit(32);
 
 export type ListedAgent = TaskListing["agents"][number];

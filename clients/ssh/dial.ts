@@ -31,9 +31,6 @@ export function dialPort(address: string, port: number, route: Route | undefined
 /** A process may have 1,024 file descriptors. A tunnel takes up to three, and as many in the shared login. */
 const directProbes = new ConcurrencyLimit(192);
 const tunnelledProbes = new ConcurrencyLimit(64);
-/** With more probes than this at once, a bastion gets a proxy instead of a process for each. */
-const FEW_PROBES = 16;
-let pendingProbes = 0;
 
 /**
  * Runs a short exchange that changes nothing. Any number may be asked for at once: each one's time starts with its turn.
@@ -50,9 +47,8 @@ export async function probePort<T>(
     const ways = listWays(address, port, route);
     const isPlain = ways.every(({ kind }) => kind === "direct");
     const timeoutMs = isPlain ? answerMs : answerMs + BASTION_MS;
-    const isOneOfMany = ++pendingProbes > FEW_PROBES;
     const run = async (): Promise<T> => {
-        const stream = isPlain ? connect({ host: address, port }) : new Tunnel(address, port, ways, isOneOfMany);
+        const stream = isPlain ? connect({ host: address, port }) : new Tunnel(address, port, ways);
         let timer: SilenceTimer | undefined;
         try {
             return await new Promise<T>((resolve, reject) => {
@@ -65,7 +61,7 @@ export async function probePort<T>(
             stream.destroy();
         }
     };
-    return (isPlain ? directProbes : tunnelledProbes).run(run).finally(() => pendingProbes--);
+    return (isPlain ? directProbes : tunnelledProbes).run(run);
 }
 
 /** The stream ends with the TLS connection. */

@@ -22,6 +22,13 @@ export class DialError extends Error {
 /** The time for a direct connection where there are other ways. */
 const DIRECT_MS = 2000;
 
+/**
+ * With more tunnels than this at once, a bastion gets a proxy instead of a process for each. The proxy keeps the bastion's login open
+ * until this process ends.
+ */
+const FEW_TUNNELS = 16;
+let openTunnels = 0;
+
 /** The kind of way that has last carried an answer, by address and port. */
 const workingWays = new Map<string, Way["kind"]>();
 
@@ -73,8 +80,8 @@ function carryThrough(child: ChildProcessWithoutNullStreams, explain: (stderr: s
     return { input: child.stdin, output: child.stdout, ended, close };
 }
 
-/** @param proxySignal set to prefer the bastion's proxy to a process; it ends the wait for the connection */
-async function openWay(way: Way, address: string, port: number, proxySignal?: AbortSignal): Promise<Carrier> {
+/** @param signal ends the wait for a connection through the bastion's proxy */
+async function openWay(way: Way, address: string, port: number, signal: AbortSignal): Promise<Carrier> {
     if (way.kind === "direct") return connectDirectly(address, port);
     if (way.kind === "command") {
         const child = spawn("/bin/sh", ["-c", `exec ${way.command}`], { env: process.env });
@@ -85,9 +92,9 @@ async function openWay(way: Way, address: string, port: number, proxySignal?: Ab
         throw error instanceof BastionError ? new DialError(error.message, error.fix) : error;
     });
     const refusal = `the bastion ${bastion.name} cannot connect to ${host}:${port}`;
-    const proxy = proxySignal && (await shareProxy(bastion));
-    if (proxySignal !== undefined && proxy !== undefined) {
-        const socket = await connectViaSocks(proxy, host, port, proxySignal);
+    const proxy = openTunnels > FEW_TUNNELS ? await shareProxy(bastion) : undefined;
+    if (proxy !== undefined) {
+        const socket = await connectViaSocks(proxy, host, port, signal);
         if (socket === "refused") throw new DialError(refusal);
         if (socket !== "noProxy") return carryOver(socket);
     }
@@ -110,10 +117,9 @@ export class Tunnel extends Duplex {
         private readonly address: string,
         private readonly port: number,
         ways: readonly Way[],
-        /** Spares a process, but keeps the bastion's login open until this process ends. */
-        private readonly usesProxy = false,
     ) {
         super({ allowHalfOpen: false });
+        openTunnels++;
         const hasWorked = ({ kind }: Way): number => Number(kind === workingWays.get(`${address}:${port}`));
         this.tryWays([...ways].sort((a, b) => hasWorked(b) - hasWorked(a))).catch((error: unknown) =>
             this.destroy(error as Error),
@@ -137,7 +143,7 @@ export class Tunnel extends Duplex {
     }
 
     private async carry(way: Way): Promise<void> {
-        const carrier = await openWay(way, this.address, this.port, this.usesProxy ? this.closing.signal : undefined);
+        const carrier = await openWay(way, this.address, this.port, this.closing.signal);
         this.carrier = carrier;
         if (this.destroyed) carrier.close();
         else this.attach(carrier, way);
@@ -179,6 +185,7 @@ export class Tunnel extends Duplex {
     }
 
     public override _destroy(error: Error | null, done: (error: Error | null) => void): void {
+        openTunnels--;
         if (this.carrier === undefined) this.closing.abort();
         else this.carrier.close();
         done(error);

@@ -72,7 +72,7 @@ async function serve(request: IncomingMessage, response: ServerResponse): Promis
     const { localAddress = "", localPort = 0 } = request.socket;
     const url = new URL(`http://${localAddress}:${localPort}${request.url ?? ""}`);
     const body = await text(request);
-    if (localPort === 5050 && body !== "" && localAddress !== LEADER)
+    if (localPort === 5050 && (body !== "" || url.pathname === "/redirect") && localAddress !== LEADER)
         return response.writeHead(307, { Location: `//${LEADER}:5050/api/v1` }).end();
     const answer = findAnswer(url, body === "" ? url.pathname : (JSON.parse(body) as { type: string }).type);
     if (answer === undefined) {

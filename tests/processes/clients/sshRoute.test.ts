@@ -11,6 +11,7 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { HttpGroup } from "../../../clients/http/group";
 import { sendRequest } from "../../../clients/http/request";
+import { requestMesos } from "../../../clients/mesos/request";
 import { probeClient } from "../../../clients/probe";
 import type { Connection, Route } from "../../../clients/ssh/connection";
 import { dialPort } from "../../../clients/ssh/dial";
@@ -326,19 +327,28 @@ withSshd("thousands of hosts", () => {
         expect([await echo("127.0.0.1", port, gate.route), gate.countConnections()]).toEqual(["hello", 1]);
     });
 
+    test("get many requests at once through a bastion, without a process for each", async () => {
+        const [gate, port] = [await startBastion(), await startApi()];
+        const before = countProcesses();
+        const ask = () => requestMesos({ address: "127.0.0.1", port }, { path: "/" }, { route: gate.route });
+        const answers = await Promise.all(Array.from({ length: 32 }, ask));
+        expect(answers.map(({ status }) => status)).toEqual(Array(32).fill(200));
+        expect(countProcesses() - before).toBeLessThan(10);
+    });
+
     test("may be silent behind the bastion's proxy, and the others still answer", async () => {
         const [gate, port, silent] = [await startBastion(), await startApi(), await startSilentPort()];
-        const open = (one: number): Tunnel =>
-            new Tunnel("127.0.0.1", one, listWays("127.0.0.1", one, gate.route), true);
+        const open = (one: number): Tunnel => new Tunnel("127.0.0.1", one, listWays("127.0.0.1", one, gate.route));
         const ask = async (): Promise<string> => {
             const stream = open(port);
             stream.write("GET / HTTP/1.0\r\n\r\n");
             return String(await buffer(stream));
         };
-        const waiting = open(silent);
+        const waiting = Array.from({ length: 17 }, () => open(silent));
+        stops.push(() => waiting.forEach((one) => one.destroy()));
         expect(await ask()).toContain("200 OK");
         const before = countProcesses();
-        waiting.destroy();
+        waiting[0]?.destroy();
         expect(await ask()).toContain("200 OK");
         expect([gate.countConnections(), countProcesses()]).toEqual([1, before]);
     });
