@@ -240,9 +240,10 @@ const readIfThere = (file: string): string | undefined => (existsSync(file) ? re
 const readHostname = (host: string): string =>
     /^MESOS_HOSTNAME=(.+)$/m.exec(load(host).files["/etc/mesos/agent.env"]?.content ?? "")?.[1] ?? host;
 
-/** It registers again whenever somebody looks, unless it has a file `.ill`. The file `.resources` has its reservations and volumes. */
+/** Once installed, it registers again whenever somebody looks, unless it has a file `.ill`. The file `.resources` has its reservations and volumes. */
 function reportAgent(host: string): MesosAgent | undefined {
     if (existsSync(`${fileOf(host)}.ill`)) return undefined;
+    if (!agents.has(host) && load(host).units["mesos-agent.service"] === undefined) return undefined;
     const agent = agents.get(host) ?? createAgent(`S-${host}`);
     agents.set(host, agent);
     agent.registeredAt = ++registrations;
