@@ -233,6 +233,8 @@ function clock(): number {
 }
 
 let registrations = 0;
+/** The masters still know an agent after its removal. */
+const installed = new Set<string>();
 
 const readIfThere = (file: string): string | undefined => (existsSync(file) ? readFileSync(file, "utf8") : undefined);
 
@@ -243,7 +245,8 @@ const readHostname = (host: string): string =>
 /** Once installed, it registers again whenever somebody looks, unless it has a file `.ill`. The file `.resources` has its reservations and volumes. */
 function reportAgent(host: string): MesosAgent | undefined {
     if (existsSync(`${fileOf(host)}.ill`)) return undefined;
-    if (!agents.has(host) && load(host).units["mesos-agent.service"] === undefined) return undefined;
+    if ("mesos-agent.service" in load(host).units) installed.add(host);
+    if (!installed.has(host)) return undefined;
     const agent = agents.get(host) ?? createAgent(`S-${host}`);
     agents.set(host, agent);
     agent.registeredAt = ++registrations;

@@ -5,13 +5,14 @@ import { agentService, hostConfig } from "../../fakes/host";
 
 jest.mock("../../../clients/scheduler/testTask", () => ({
     LEAST_RESOURCES: {},
-    runTestTask: async () => ({ kind: "failed", reason: "is still in TASK_STAGING", frameworkId: "F", taskId: "T" }),
+    runTestTask: () =>
+        Promise.resolve({ kind: "failed", reason: "is still in TASK_STAGING", frameworkId: "F", taskId: "T" }),
 }));
 
 function testAgent(runCommand: Ssh["runCommand"]) {
     const masters = {
-        findLeader: async () => ({ name: "m1", address: "127.0.0.1", port: 5050 }),
-        readPath: async () => ({}),
+        findLeader: () => Promise.resolve({ name: "m1", address: "127.0.0.1", port: 5050 }),
+        readPath: () => Promise.resolve({}),
     };
     const plain = hostConfig("a1", agentService);
     const testTasks = { principal: "marathon", roles: ["services"], user: "nobody" };
@@ -21,7 +22,9 @@ function testAgent(runCommand: Ssh["runCommand"]) {
 }
 
 test("a failed test task is reported with the end of its stderr, if that can be read", async () => {
-    await expect(testAgent(async () => "no such user\n")).rejects.toThrow(/TASK_STAGING\n.*stderr:\n +no such user\n/);
+    await expect(testAgent(() => Promise.resolve("no such user\n"))).rejects.toThrow(
+        /TASK_STAGING\n.*stderr:\n +no such user\n/,
+    );
     await expect(testAgent(() => Promise.reject(new HostError("a1", "test task", "exit status 2")))).rejects.toThrow(
         /TASK_STAGING\n +fix: /,
     );
