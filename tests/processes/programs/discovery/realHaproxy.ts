@@ -12,5 +12,10 @@ export function spawnHaproxy({ file, socket }: { readonly file: string; readonly
     // Only root can become the user that the configuration names. HAProxy keeps the first user that it reads.
     const first = `${file}.user`;
     writeFileSync(first, uid === 0 ? "global\n" : `global\n    uid ${uid}\n    gid ${gid}\n`);
-    return spawn(program, ["-W", "-f", first, "-f", file, "-S", `${socket},mode,600`], { stdio: "ignore" });
+    const args = ["-W", "-f", first, "-f", file, "-S", `${socket},mode,600`];
+    const child = spawn(program, args, { stdio: ["ignore", "ignore", "pipe"] });
+    let messages = "";
+    child.stderr.setEncoding("utf8").on("data", (text: string) => (messages += text));
+    // A test would otherwise see only that nothing listens.
+    return child.on("close", (code) => code === 1 && process.stderr.write(`HAProxy has failed:\n${messages}`));
 }
