@@ -15,7 +15,7 @@ export interface MasterHealth {
 
 type Ask = (path: string) => Promise<MesosResponse>;
 
-/** Every master answers this without a credential, too. @returns undefined if it knows no leader */
+/** Needs no credential. @returns the leader's name or address; undefined if the master knows none, "" if its answer names none */
 export async function askForLeader(ask: Ask): Promise<string | undefined> {
     const { status, location } = await ask("/redirect");
     return status === 503 ? undefined : (/^(?:https?:)?\/\/([^/:]+)/.exec(location)?.[1] ?? "");

@@ -7,7 +7,7 @@ import { bundles } from "../../../build.mjs";
 import { projectDir } from "../../../toolchain/places.mjs";
 import { ensureBundle } from "../../../toolchain/project.mjs";
 
-/** What the type checker allows, with ES2023 and the types of Node.js 20, and Node.js 18.19 lacks. */
+/** Functions that the type checker accepts, but that older releases of Node.js 18 lack. The list may be incomplete. */
 const TOO_NEW =
     /\.(toSorted|toReversed|toSpliced|with|styleText|loadEnvFile|parseEnv|getBuiltinModule|openAsBlob)\)?\(|\.parentPath\b|\bAbortSignal\.any\(|crypto\d*\.hash\)?\(/g;
 
