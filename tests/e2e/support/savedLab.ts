@@ -3,6 +3,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "
 import { basename, dirname, join } from "node:path";
 import { localBackend } from "../../../clients/pulumiProject";
 import { findBackendFolder } from "../../../stack/engine/backends";
+import { copyDisk } from "./disks";
 import { HOSTS, lab, listExtraHosts, powerOn } from "./hosts";
 import { copyDir, LAB } from "./places";
 import { must } from "./processes";
@@ -47,14 +48,13 @@ function replaceState(from: string, to: string): void {
     for (const file of files) cpSync(join(from, file), join(to, file), { recursive: true });
 }
 
-/** An overlay records deletions as devices and as extended attributes. Unless these are named, cp ignores a failure to copy them. */
 async function copyTree(from: string, to: string): Promise<void> {
     mkdirSync(dirname(to), { recursive: true });
-    await must("cp", ["--archive", "--preserve=xattr", "--reflink=auto", "--no-target-directory", from, to]);
+    await must("cp", ["--archive", "--reflink=auto", "--no-target-directory", from, to]);
 }
 
 async function copyHosts(from: string, to: string): Promise<void> {
-    await Promise.all(readdirSync(from).map((host) => copyTree(join(from, host), join(to, host))));
+    await Promise.all(readdirSync(from).map((host) => copyDisk(join(from, host), join(to, host))));
 }
 
 /** Shuts the hosts down, and leaves them off. */
