@@ -15,16 +15,19 @@ import { joinOutcomes, outcome, withVariables } from "./suites.mjs";
  * @property {number} count
  * @property {(run: Run, work: (variables: NodeJS.ProcessEnv) => Promise<Outcome>, lane: number) => Promise<Outcome>} around sets up and
  * removes the lab of a lane; lanes are numbered from 0
- * @property {() => Promise<boolean>} [hasRoom] adds one more lane, which starts a suite only when this is true
+ * @property {() => Promise<boolean>} [hasRoom] with it, each lane but the first starts a suite only when this is true
  * @property {string[]} [slow] names of the suites that go first, so that the lanes end at about the same time
  * @property {string[]} [large] names of the suites that need so much room that only one can run at a time; they go before all others
  */
 
 /** Long enough to even out the bursts of an `up`. */
-const SAMPLE_MS = 45_000;
+const SAMPLE_MS = 60_000;
 const MIN_IDLE_SHARE = 0.15;
 
-/** Watches the processors for a while. More suites than they can serve would miss their time limits. */
+/**
+ * Watches the processors for a while. More suites than they can serve would miss their time limits. They would also take longer in all,
+ * because a lab's services and clients use processor time for as long as its suite lasts.
+ */
 export async function hasIdleProcessors() {
     const countIdleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;
     const before = countIdleMs();
@@ -59,9 +62,14 @@ export function inLanes(part, { count, around, hasRoom, slow = [], large = [] })
     const start = async (run, suites) => {
         const waiting = (suites ?? (await part.list())).toSorted((a, b) => rank(a) - rank(b));
         const findNext = (lane) => waiting.findIndex((suite) => lane === 0 || !large.includes(nameOf(suite)));
+        const awaitRoom = async (lane) => {
+            while (findNext(lane) >= 0) if (await hasRoom()) break;
+        };
+        // One lane watches at a time, or all would start in the same lull.
+        let watching = Promise.resolve();
         /** @returns whether a suite is left by then */
         const awaitTurn = async (lane) => {
-            while (lane === count && findNext(lane) >= 0) if (await hasRoom()) break;
+            if (lane > 0 && hasRoom) await (watching = watching.then(() => awaitRoom(lane)));
             return findNext(lane) >= 0;
         };
         const work = async (lane, variables) => {
@@ -75,7 +83,7 @@ export function inLanes(part, { count, around, hasRoom, slow = [], large = [] })
         };
         const lanes = [];
         // One set-up at a time: each needs every core, and the first one builds what the labs share.
-        for (let lane = 0; lane < count + (hasRoom ? 1 : 0) && (await awaitTurn(lane)); lane++) {
+        for (let lane = 0; lane < count && (await awaitTurn(lane)); lane++) {
             await new Promise((markSetUp) => {
                 const startWork = (variables) => {
                     markSetUp();

@@ -340,7 +340,7 @@ export const tiers = {
         skip: needsLimits,
         parts: [
             inLanes(folderSuites("long"), {
-                count: LANES - 2,
+                count: LANES - 1,
                 hasRoom: hasIdleProcessors,
                 around: onFreshLab,
                 large: ["modelLosses", "modelSite", "modelAccess"],

@@ -1,11 +1,15 @@
 import globalTeardown from "./globalTeardown";
+import { lab } from "./hosts";
 import { IS_KEPT, IS_OWN_LAB } from "./places";
 import { removeSavedLabs, restoreLab } from "./savedLab";
 import { BARE_SITE } from "./startingPoints";
 
-/** A user gets a working lab back, whatever the last suite has done to it. The runner removes its own labs itself. */
+/**
+ * A user gets a working lab back, whatever the last suite has done to it. One of the runner's may have to wait for its next suite, and
+ * its hosts would use processor time meanwhile.
+ */
 export default async function longTeardown(): Promise<void> {
-    if (IS_OWN_LAB) return;
+    if (IS_OWN_LAB) return lab("down", "--purge");
     if (!IS_KEPT) await restoreLab(BARE_SITE.name);
     removeSavedLabs();
     globalTeardown();

@@ -90,13 +90,26 @@ test("suites are spread over the lanes, the slow ones first, and large ones stay
     assert.deepEqual(lanes, ["2", "1", "0", "0"]);
 });
 
-test("one more lane starts a suite only while the processors have room", async () => {
+test("a further lane starts a suite only when the processors have room", async () => {
     const runWithRoom = async (answers) => {
         const hasRoom = () => delay(1).then(() => answers.shift() ?? false);
-        return (await runInLanes([..."abcd"], { count: 1, hasRoom })).lanes.join("");
+        return (await runInLanes([..."abcd"], { count: 3, hasRoom })).lanes.join("");
     };
     assert.equal(await runWithRoom([]), "0000");
     assert.equal(await runWithRoom([true]), "0100");
+});
+
+test("only one lane watches the processors at a time", async () => {
+    const watchers = [];
+    let watching = 0;
+    const hasRoom = async () => {
+        watchers.push(++watching);
+        await delay(80);
+        watching--;
+        return true;
+    };
+    await runInLanes([..."abcdefghijkl"], { count: 4, hasRoom });
+    assert.deepEqual(new Set(watchers), new Set([1]));
 });
 
 test("a lane without a lab fails the tier, and the others run its suites", async () => {
