@@ -1,13 +1,18 @@
 // A real OpenID Connect issuer (the library oidc-provider). It is a program of its own, because Jest cannot load the library.
 // Its argument is a JSON file with an IssuerSettings (issuer.ts), from which it reads the groups again at each login.
-import { generateKeyPairSync } from "node:crypto";
+import { createPrivateKey, generateKeyPairSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
 import Provider from "oidc-provider";
 
 const readSettings = () => JSON.parse(readFileSync(process.argv[2], "utf8"));
 const { url, key, certificate, client } = readSettings();
-const signingKey = generateKeyPairSync("rsa", { modulusLength: 2048 }).privateKey.export({ format: "jwk" });
+// By way of PEM: Node.js 20 deadlocks if it collects garbage while it exports a newly generated key object as a JWK.
+const { privateKey } = generateKeyPairSync("rsa", {
+    modulusLength: 2048,
+    privateKeyEncoding: { type: "pkcs8", format: "pem" },
+});
+const signingKey = createPrivateKey(privateKey).export({ format: "jwk" });
 
 const provider = new Provider(url, {
     clients: [{ client_id: client.id, client_secret: client.secret, redirect_uris: [client.callback] }],
