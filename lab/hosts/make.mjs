@@ -63,6 +63,8 @@ export function hostFiles(settings, name, options = {}) {
     ["etc/dpkg/dpkg.cfg.d/90lab", "force-unsafe-io\n", 0o644],
     // Debian's first choice costs several times as much processor time for each login.
     ["etc/ssh/sshd_config.d/90-lab.conf", "KexAlgorithms curve25519-sha256\n", 0o644],
+    // Nearly every login would otherwise start a service manager for root, and stop it again ten seconds later.
+    ["etc/systemd/logind.conf.d/90-lab.conf", "[Login]\nUserStopDelaySec=infinity\n", 0o644],
     ["etc/systemd/system/lab-cgroups.service", readFileSync(join(texts, "lab-cgroups.service"), "utf8"), 0o644],
     ["usr/local/sbin/lab-cgroups", readFileSync(join(texts, "lab-cgroups"), "utf8"), 0o755],
     ["root/.ssh/authorized_keys", readFileSync(`${settings.key}.pub`, "utf8"), 0o600],
