@@ -15,16 +15,19 @@ const LOOK_UP_MS = 2000;
 
 /** Like the system's resolver: a server that fails is skipped, but one that denies the name is believed. */
 async function lookUp(name: string, servers: readonly string[]): Promise<string[]> {
+    const reasons: string[] = [];
     for (const server of servers) {
         const resolver = new Resolver({ timeout: LOOK_UP_MS, tries: 1 });
         resolver.setServers([server]);
         try {
             return await resolver.resolve4(name);
         } catch (error) {
-            if (["ENOTFOUND", "ENODATA"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+            const { code = "" } = error as NodeJS.ErrnoException;
+            if (["ENOTFOUND", "ENODATA"].includes(code)) throw error;
+            reasons.push(`${server}: ${code}`);
         }
     }
-    throw new Error("no name server answers");
+    throw new Error(`no name server answers (${reasons.join(", ")})`);
 }
 
 export class Clients {
