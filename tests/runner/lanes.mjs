@@ -15,20 +15,28 @@ import { joinOutcomes, outcome, withVariables } from "./suites.mjs";
  * @property {number} count
  * @property {(run: Run, work: (variables: NodeJS.ProcessEnv) => Promise<Outcome>, lane: number) => Promise<Outcome>} around sets up and
  * removes the lab of a lane; lanes are numbered from 0
- * @property {() => Promise<boolean>} [hasRoom] with it, each lane but the first starts a suite only when this is true
+ * @property {(busy: number) => Promise<boolean>} [hasRoom] each lane but the first starts a suite only when this is true. It gets the
+ * number of busy lanes in all tiers.
  * @property {string[]} [slow] names of the suites that go first, so that the lanes end at about the same time
  * @property {string[]} [large] names of the suites that need so much room that only one can run at a time; they go before all others
  */
 
+/** About so many suites keep two processors busy. */
+const MIN_BUSY_LANES = 3;
 /** Long enough to even out the bursts of an `up`. */
 const SAMPLE_MS = 60_000;
-const MIN_IDLE_SHARE = 0.15;
+const MIN_IDLE_SHARE = 0.25;
+
+/** The lanes of all tiers that run a suite or set up their lab. */
+const busyLanes = new Set();
 
 /**
- * Watches the processors for a while. More suites than they can serve would miss their time limits. They would also take longer in all,
- * because a lab's services and clients use processor time for as long as its suite lasts.
+ * More suites than the processors can serve would miss their time limits. They would also take longer in all, because a lab's services
+ * and clients use processor time for as long as its suite lasts.
+ * @param {number} busy lanes
  */
-export async function hasIdleProcessors() {
+export async function hasRoomForSuite(busy) {
+    if (busy < MIN_BUSY_LANES) return true;
     const countIdleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;
     const before = countIdleMs();
     await sleep(SAMPLE_MS);
@@ -62,14 +70,17 @@ export function inLanes(part, { count, around, hasRoom, slow = [], large = [] })
     const start = async (run, suites) => {
         const waiting = (suites ?? (await part.list())).toSorted((a, b) => rank(a) - rank(b));
         const findNext = (lane) => waiting.findIndex((suite) => lane === 0 || !large.includes(nameOf(suite)));
+        const ids = Array.from({ length: count }, () => Symbol());
         const awaitRoom = async (lane) => {
-            while (findNext(lane) >= 0) if (await hasRoom()) break;
+            while (lane > 0 && hasRoom && findNext(lane) >= 0) if (await hasRoom(busyLanes.size)) break;
+            if (findNext(lane) >= 0) busyLanes.add(ids[lane]);
         };
-        // One lane watches at a time, or all would start in the same lull.
-        let watching = Promise.resolve();
+        // One lane asks at a time, or all would start in the same lull.
+        let asking = Promise.resolve();
         /** @returns whether a suite is left by then */
         const awaitTurn = async (lane) => {
-            if (lane > 0 && hasRoom) await (watching = watching.then(() => awaitRoom(lane)));
+            busyLanes.delete(ids[lane]);
+            await (lane === 0 ? awaitRoom(lane) : (asking = asking.then(() => awaitRoom(lane))));
             return findNext(lane) >= 0;
         };
         const work = async (lane, variables) => {
@@ -93,7 +104,7 @@ export function inLanes(part, { count, around, hasRoom, slow = [], large = [] })
                     say(`lane ${lane + 1}: ${error.message}`);
                     return outcome({ failed: [`the lab of lane ${lane + 1}`] });
                 });
-                lanes.push(ended.finally(markSetUp));
+                lanes.push(ended.finally(() => busyLanes.delete(ids[lane])).finally(markSetUp));
             });
         }
         return joinOutcomes(await Promise.all(lanes));

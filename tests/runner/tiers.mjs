@@ -20,7 +20,7 @@ import {
     preparePython36,
     systemPythons,
 } from "./conda.mjs";
-import { hasIdleProcessors, inLanes } from "./lanes.mjs";
+import { hasRoomForSuite, inLanes } from "./lanes.mjs";
 import { isUnderCi } from "./limit.js";
 import { prepareBackupVersions } from "./otherDebians.mjs";
 import { ensurePromtool } from "./promtool.mjs";
@@ -60,7 +60,8 @@ async function withPackage(run, work) {
             (await run("npx", ["tsc", "-p", "tsconfig.types.json"])) &&
             (await run("npm", ["pack", "--silent", "--ignore-scripts", "--pack-destination", folder]));
         if (!isPacked) return outcome({ failed: ["npm pack"] });
-        return await work({ PULUMI_MESOS_E2E_PACKAGE: join(folder, readdirSync(folder)[0]) });
+        const packed = { PULUMI_MESOS_E2E_PACKAGE: join(folder, readdirSync(folder)[0]) };
+        return await withoutLab(run, (variables) => work({ ...variables, ...packed }));
     } finally {
         rmSync(folder, { recursive: true });
     }
@@ -341,7 +342,7 @@ export const tiers = {
         parts: [
             inLanes(folderSuites("long"), {
                 count: LANES - 1,
-                hasRoom: hasIdleProcessors,
+                hasRoom: hasRoomForSuite,
                 around: onFreshLab,
                 large: ["modelLosses", "modelSite", "modelAccess"],
                 slow: ["badDays", "hostLosses", "lostMasters", "lostState", "availability", "servers", "lostData"],
@@ -357,8 +358,7 @@ export const tiers = {
         what: "a hybrid site's whole life on a real OpenStack",
         asked: true,
         skip: needsLimits,
-        parts: [folderSuites("openstack")],
-        around: onCloud,
+        parts: [inLanes(folderSuites("openstack"), { count: 1, around: onCloud })],
         beside: "long",
         queue: "cloud",
         niceness: URGENT,
@@ -367,8 +367,7 @@ export const tiers = {
         what: "installed from a package and from Git: a laptop behind a bastion, and pipelines",
         asked: true,
         skip: needsLinux,
-        parts: [inLanes(folderSuites("package"), { count: 1, around: withoutLab })],
-        around: withPackage,
+        parts: [inLanes(folderSuites("package"), { count: 1, around: withPackage })],
         beside: "long",
     },
     "openstack-long": {

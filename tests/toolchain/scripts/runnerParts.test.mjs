@@ -99,7 +99,7 @@ test("a further lane starts a suite only when the processors have room", async (
     assert.equal(await runWithRoom([true]), "0100");
 });
 
-test("only one lane watches the processors at a time", async () => {
+test("only one lane asks for room at a time", async () => {
     const watchers = [];
     let watching = 0;
     const hasRoom = async () => {
@@ -110,6 +110,22 @@ test("only one lane watches the processors at a time", async () => {
     };
     await runInLanes([..."abcdefghijkl"], { count: 4, hasRoom });
     assert.deepEqual(new Set(watchers), new Set([1]));
+});
+
+test("the lanes of another tier count as busy until it ends", async () => {
+    let finish;
+    const lasting = new Promise((resolve) => (finish = resolve));
+    const part = { list: async () => ["other"], start: () => lasting.then(() => outcome()) };
+    const other = inLanes(part, { count: 1, around: (_run, work) => work({}) }).start(() => true);
+    const countBusy = async () => {
+        const counts = [];
+        await runInLanes(["a", "b"], { count: 2, hasRoom: async (busy) => counts.push(busy) > 0 });
+        return counts;
+    };
+    assert.deepEqual(await countBusy(), [2]);
+    finish();
+    await other;
+    assert.deepEqual(await countBusy(), [1]);
 });
 
 test("a lane without a lab fails the tier, and the others run its suites", async () => {
