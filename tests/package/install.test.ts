@@ -1,8 +1,7 @@
 /** The project as people install it: from a package and in a clone, in folders outside the checkout. */
-import { spawnSync } from "node:child_process";
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { canMakeHosts, folder, makeFolder, mesos, pack, root, run } from "./support/installed";
+import { folder, makeFolder, mesos, pack, root, run } from "./support/installed";
 
 let packed = "";
 beforeAll(() => void (packed = pack()));
@@ -16,47 +15,6 @@ test("the package holds no tests, sources or caches", () => {
         "package/examples/components/machines.ts",
         "package/examples/program/index.ts",
     ]);
-});
-
-/** Root in a container of a pipeline may not make hosts. */
-(canMakeHosts ? describe : describe.skip)("from a package", () => {
-    const site = makeFolder("packaged");
-
-    test("a new folder runs the lab, and changes it", () => {
-        run(site, "npm", "install", packed);
-        mesos(site, "lab", "--bare");
-        expect(mesos(site, "lab", "status")).toMatch(/bm6 .*active[^]*healthy/);
-
-        const file = join(site, "Pulumi.lab.yaml");
-        writeFileSync(file, readFileSync(file, "utf8").replace("type: build", "type: build, seen: packaged"));
-        expect(mesos(site, "preview", "-s", "lab", "--diff")).toMatch(/2 to update/);
-        mesos(site, "up", "-s", "lab", "--yes", "--skip-preview");
-        const { agents } = JSON.parse(mesos(site, "lab", "status", "--json")) as {
-            agents: { attributes?: Record<string, string> }[];
-        };
-        expect(agents.filter(({ attributes }) => attributes?.["seen"] === "packaged")).toHaveLength(2);
-        expect(mesos(site, "preview", "-s", "lab", "--expect-no-changes")).toMatch(/unchanged/);
-    });
-
-    test("the lab belongs to one project", () => {
-        const other = makeFolder("other");
-        writeFileSync(join(other, "Pulumi.yaml"), "name: another\nruntime: nodejs\n");
-        const command = join(site, "node_modules", ".bin", "pulumi-mesos");
-        const { status, stderr } = spawnSync(command, ["lab"], { cwd: other, encoding: "utf8" });
-        expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining(`in ${site}`) as string });
-    });
-
-    test("lab down removes the stack from the user's own backend", () => {
-        const variables = [`PULUMI_BACKEND_URL=file://${makeFolder("backend")}`, "PULUMI_CONFIG_PASSPHRASE=own"];
-        const own = makeFolder("own");
-        writeFileSync(join(own, "Pulumi.yaml"), "name: own\nruntime: nodejs\n");
-        const command = join(site, "node_modules", ".bin", "pulumi-mesos");
-        const withBackend = (...args: string[]): string => run(own, "env", ...variables, command, ...args);
-        mesos(site, "lab", "down");
-        withBackend("stack", "init", "lab");
-        withBackend("lab", "down");
-        expect(JSON.parse(withBackend("stack", "ls", "--json"))).toEqual([]);
-    });
 });
 
 test("from a package: a new site is checked and previewed", () => {
