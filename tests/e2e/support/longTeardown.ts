@@ -5,8 +5,8 @@ import { removeSavedLabs, restoreLab } from "./savedLab";
 import { BARE_SITE } from "./startingPoints";
 
 /**
- * A user gets a working lab back, whatever the last suite has done to it. One of the runner's may have to wait for its next suite, and
- * its hosts would use processor time meanwhile.
+ * A user gets a working lab back, whatever the last suite has done to it. The runner's own labs lose their hosts, which would
+ * use processor time until the next suite starts.
  */
 export default async function longTeardown(): Promise<void> {
     if (IS_OWN_LAB) return lab("down", "--purge");
