@@ -21,7 +21,7 @@ import { joinOutcomes, outcome, withVariables } from "./suites.mjs";
  * @property {string[]} [large] names of the suites that need so much room that only one can run at a time; they go before all others
  */
 
-/** About so many suites keep two processors busy. */
+/** About this many suites keep two processors busy. */
 const MIN_BUSY_LANES = 3;
 /** Long enough to even out the bursts of an `up`. */
 const SAMPLE_MS = 60_000;
@@ -31,9 +31,9 @@ const MIN_IDLE_SHARE = 0.25;
 const busyLanes = new Set();
 
 /**
- * More suites than the processors can serve would miss their time limits. They would also take longer in all, because a lab's services
- * and clients use processor time for as long as its suite lasts.
- * @param {number} busy lanes
+ * More suites than the processors can serve would miss their time limits. The whole run would also take longer, because a lab's
+ * services and clients use processor time for as long as its suite lasts.
+ * @param {number} busy the number of busy lanes
  */
 export async function hasRoomForSuite(busy) {
     if (busy < MIN_BUSY_LANES) return true;

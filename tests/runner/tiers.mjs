@@ -49,7 +49,7 @@ async function withoutLab(run, work) {
     return inTestLab(run, ({ variables }) => work(variables), LANES - 1);
 }
 
-/** One package for all suites. The script `prepare` would rewrite the bundles while other tiers use them. */
+/** One package for all suites, and room for their lab. The script `prepare` would rewrite the bundles while other tiers use them. */
 async function withPackage(run, work) {
     await ensureBundle();
     // For gitlab-ci-local.

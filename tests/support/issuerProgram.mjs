@@ -7,7 +7,7 @@ import Provider from "oidc-provider";
 
 const readSettings = () => JSON.parse(readFileSync(process.argv[2], "utf8"));
 const { url, key, certificate, client } = readSettings();
-// By way of PEM: Node.js 20 deadlocks if it collects garbage while it exports a newly generated key object as a JWK.
+// The key goes through PEM, because Node.js 20 can deadlock while it exports a newly generated key object as a JWK.
 const { privateKey } = generateKeyPairSync("rsa", {
     modulusLength: 2048,
     privateKeyEncoding: { type: "pkcs8", format: "pem" },

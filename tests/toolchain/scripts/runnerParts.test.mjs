@@ -100,16 +100,16 @@ test("a further lane starts a suite only when the processors have room", async (
 });
 
 test("only one lane asks for room at a time", async () => {
-    const watchers = [];
-    let watching = 0;
+    const counts = [];
+    let asking = 0;
     const hasRoom = async () => {
-        watchers.push(++watching);
+        counts.push(++asking);
         await delay(80);
-        watching--;
+        asking--;
         return true;
     };
     await runInLanes([..."abcdefghijkl"], { count: 4, hasRoom });
-    assert.deepEqual(new Set(watchers), new Set([1]));
+    assert.deepEqual(new Set(counts), new Set([1]));
 });
 
 test("the lanes of another tier count as busy until it ends", async () => {
