@@ -114,4 +114,6 @@ function replaceFile(from, to) {
     copyFileSync(from, `${to}.new`);
   }
   renameSync(`${to}.new`, to);
+  // A rename does nothing if both names are links to one file.
+  rmSync(`${to}.new`, { force: true });
 }

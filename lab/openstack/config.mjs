@@ -59,6 +59,8 @@ export function makeConfig(settings, secret) {
     DEFAULT: { use_stderr: true },
     database: database("keystone"),
     cache: { enabled: true, backend: "dogpile.cache.memcached", memcache_servers: `${loopback}:${ports.cache}` },
+    // The passwords are long and random. With the default, each login takes a quarter of a second.
+    identity: { password_hash_rounds: 4 },
     token: { provider: "fernet" },
     fernet_tokens: { key_repository: `${state}/keystone/fernet-keys` },
     fernet_receipts: { key_repository: `${state}/keystone/fernet-keys` },
