@@ -1,9 +1,10 @@
 /**
- * Pulumi.prod.yaml itself, from a tag to a validated release, while a production fills the site. After the first `up`, no command changes
- * the site until a run is withdrawn. Each test builds on those before it.
+ * Pulumi.prod.yaml itself, from a tag to a validated release, while a production fills the site and without a further `up`. Then people
+ * use its pages, and an administrator leaves. Each test builds on those before it.
  */
 import type { DdsStatus } from "../../workloads/dds/program/report";
 import type { WorkQueueStatus } from "../../workloads/workQueue/program/report";
+import type { Capture } from "../e2e/support/capture";
 import { addressOf } from "../e2e/support/hosts";
 import { Model } from "../e2e/support/model/model";
 import {
@@ -23,24 +24,23 @@ import { DOMAIN, MODEL_HOSTS, OUTSIDE, OWN_KERNEL, PAGES_DOMAIN } from "../e2e/s
 import { awaitLatest, listRpms, loadLatest } from "../e2e/support/model/releases";
 import { hasOwnKernel, onHost, pushToO2 } from "../e2e/support/model/surroundings";
 import { NO_SITE, startFrom } from "../e2e/support/startingPoints";
-import { pause } from "../e2e/support/steps";
+import { declareLeaver, testLeaver } from "./modelSite/leaver";
+import { testPeople } from "./modelSite/people";
+import { expectNoSecretsOnWire, startCapture } from "./modelSite/wire";
 
-const {
-    alimesos: MASTER,
-    alifrontend: FRONTEND,
-    alibuild: BUILDER,
-    alirelval: CAMPAIGNS,
-    alicvmfs: STRATUM0,
-} = MODEL_HOSTS;
+const { alimesos: MASTER, alifrontend: FRONTEND, alirelval: CAMPAIGNS, alicvmfs: STRATUM0 } = MODEL_HOSTS;
 /** The agents' 54 CPUs, less the 24 that are guaranteed to services. */
 const FULL_SITE_JOBS = 30;
 
 const model = new Model();
+let capture: Capture;
 
 startFrom(NO_SITE);
 
 beforeAll(async () => {
     await model.declare();
+    await declareLeaver();
+    capture = await startCapture(model);
     await model.deploy();
 });
 afterAll(() => model.remove());
@@ -61,6 +61,8 @@ test("the existing tag is released, and the production then fills the site", asy
     await awaitLatest("v1");
     await awaitFullSite();
 });
+
+test("so far, the only secrets on the wire were ZooKeeper's passwords", () => expectNoSecretsOnWire(model, capture));
 
 test("a pushed tag is built, delivered and validated, and becomes the latest release", async () => {
     await pushToO2("refs/tags/v2", "s/left/remaining/g");
@@ -156,24 +158,11 @@ test("the production has stayed with its release, and takes up the proxy that ro
     expect((await readProduction()).tasks.failed).toBe(0);
 });
 
-test("a withdrawn run stays withdrawn, also after the store and the delivery have restarted", async () => {
-    const { run } = await findRun("v2");
-    await mesos(`build tagged --withdraw ${run} --reason leak`);
-    const expectWithdrawn = async (): Promise<void> => {
-        expect(await findRun("v2")).toMatchObject({ standing: "withdrawn", isLatest: false });
-        expect([await loadLatest(STRATUM0), await loadLatest(BUILDER)]).toEqual(["v1", "v1"]);
-        expect(await listRpms()).not.toContain(run);
-    };
-    await until("v2 is withdrawn", expectWithdrawn);
-    await mesos("restart /builds/store");
-    await onHost(STRATUM0, "systemctl restart mesos-delivery-public");
-    // Longer than a round of the delivery, and of the store's search for tags.
-    await pause(70_000);
-    await expectWithdrawn();
-});
-
 test("the model's own app and jobs work, and nothing is left to change", async () => {
     expect(await fetchText(urlOf(FRONTEND, 80), { headers: { Host: `www.alice.${DOMAIN}` } })).toContain("el9-x86_64");
     for (const job of ["cvmfs.probe", "eos.certificate"]) await mesos(`run ${job} --wait`);
     await mesos("preview --expect-no-changes --suppress-outputs");
 });
+
+describe("people", () => testPeople(model));
+describe("an administrator leaves", () => testLeaver(model));

@@ -1,0 +1,81 @@
+/** Who may read and use the model site's pages. */
+import type { Model } from "../../e2e/support/model/model";
+import { findRun, mesos, until } from "../../e2e/support/model/modelStack";
+import { MODEL_HOSTS, PAGES_DOMAIN } from "../../e2e/support/model/overlay";
+import { Person } from "../../e2e/support/model/person";
+import { listRpms, loadLatest } from "../../e2e/support/model/releases";
+import { onHost } from "../../e2e/support/model/surroundings";
+import { pause } from "../../e2e/support/steps";
+
+export const PRODUCTION = "production-minimum-bias";
+const { alibuild: BUILDER, alicvmfs: STRATUM0 } = MODEL_HOSTS;
+/** The default of `pages.login.sessionSec`, which docs/logins.md states. */
+const SESSION_SEC = 300;
+
+export function testPeople(model: Model): void {
+    let ada: Person;
+    let sessionEnd: number;
+    beforeAll(() => void (ada = new Person("ada")));
+    afterAll(() => ada.leave());
+
+    test("a member retries a job and withdraws a release, and the pages name them", async () => {
+        await ada.open(PRODUCTION);
+        await ada.use("form[action^='retry?task='] button");
+        await ada.sees("Latest actions", "ada@example.org\tretry job-");
+
+        const { run: name } = await findRun("v2");
+        await ada.open("builds", `/results/${name}/`);
+        await ada.use("a[href$='/decide']");
+        await ada.use("input[name=reason]", "wrong calibration");
+        await ada.use("button[formaction=withdraw]");
+        await ada.sees("is withdrawn");
+        await ada.open("builds", `/results/${name}/`);
+        await ada.sees("Withdrawn by ada@example.org", "wrong calibration");
+        await ada.open("builds");
+        await ada.sees(`ada@example.org\twithdraw ${name}`, "the token (from ");
+    });
+
+    test("a reader cannot act, and another group cannot read", async () => {
+        await model.as("rita", async (rita) => {
+            await rita.open("");
+            await rita.use(`a[href='https://${PRODUCTION}.${PAGES_DOMAIN}/']`);
+            await rita.use("form[action=cancel] button");
+            await rita.sees("You are logged in as rita@example.org. Only members of these groups may do this");
+        });
+        await model.as("otto", async (otto) => {
+            for (const page of ["", PRODUCTION, "builds", "workqueue"]) {
+                await otto.open(page);
+                await otto.sees("Only members of these groups may read this page");
+            }
+        });
+    });
+
+    test("a member cancels the production, and is then removed from their groups", async () => {
+        await ada.open(PRODUCTION);
+        await ada.use("form[action=cancel] button");
+        await ada.sees("ada@example.org\tcancel");
+        model.issuer.setGroups({ ada: [] });
+        sessionEnd = Date.now() + SESSION_SEC * 1000;
+    });
+
+    test("a withdrawn run stays withdrawn, also after the store and the delivery have restarted", async () => {
+        const { run } = await findRun("v2");
+        const expectWithdrawn = async (): Promise<void> => {
+            expect(await findRun("v2")).toMatchObject({ standing: "withdrawn", isLatest: false });
+            expect([await loadLatest(STRATUM0), await loadLatest(BUILDER)]).toEqual(["v1", "v1"]);
+            expect(await listRpms()).not.toContain(run);
+        };
+        await until("v2 is withdrawn", expectWithdrawn);
+        await mesos("restart /builds/store");
+        await onHost(STRATUM0, "systemctl restart mesos-delivery-public");
+        // Longer than a round of the delivery, and of the store's search for tags.
+        await pause(70_000);
+        await expectWithdrawn();
+    });
+
+    test("the removed member is refused within the stated time", async () => {
+        await pause(Math.max(0, sessionEnd - Date.now()));
+        await ada.open(PRODUCTION);
+        await ada.sees("Only members of these groups may read this page");
+    });
+}
