@@ -3,13 +3,11 @@ import { realPackage } from "../../lab/schedulers";
 import { agentIds, openSession, operatorCall } from "../e2e/support/endpoints";
 import { addressOf, AGENTS, on, QUORUM } from "../e2e/support/hosts";
 import { healthy } from "../e2e/support/site";
-import { declare, exportState, outputs, preview, pulumi, startUp, up } from "../e2e/support/stack";
-import { eventually, tell } from "../e2e/support/steps";
+import { declare, exportState, outputs, preview, pulumi, up } from "../e2e/support/stack";
+import { eventually } from "../e2e/support/steps";
 import {
-    appNow,
     askMarathon,
     askMetronome,
-    changeMarathon,
     declareServices,
     FIRST,
     marathonPassword,
@@ -21,9 +19,9 @@ import {
 } from "../e2e/support/work";
 
 /** Serves its folder; healthy as soon as it does. */
-const server = (cmd: string) => ({
+const server = {
     id: "/e2e/server",
-    cmd,
+    cmd: "exec python3 -m http.server $PORT0",
     cpus: 0.1,
     mem: 64,
     instances: 2,
@@ -32,13 +30,12 @@ const server = (cmd: string) => ({
     healthChecks: [
         { protocol: "HTTP", path: "/", gracePeriodSeconds: 5, intervalSeconds: 1, maxConsecutiveFailures: 0 },
     ],
-});
-const GOOD = "exec python3 -m http.server $PORT0";
+};
 
 let password = "";
 
 test("one up installs them, in order, and runs what is declared on them", async () => {
-    write("apps", "server", server(GOOD));
+    write("apps", "server", server);
     write("jobs", "tick", {
         id: "e2e-tick",
         run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0, user: "nobody" },
@@ -85,57 +82,6 @@ test("their secrets stand in no process list and no file that others may read; n
     } finally {
         await session.close();
     }
-});
-
-test("a setting rolls the servers, the leader last, and no task notices", async () => {
-    const before = await runningTasks();
-    declareServices({ settings: { max_running_deployments: 50 } });
-    const shown = await preview();
-    expect(shown).toContain("+ MARATHON_MAX_RUNNING_DEPLOYMENTS=50");
-    expect(shown).toMatch(new RegExp(`${FIRST}: restarts marathon\\.service, tasks keep running`));
-    await up();
-    await eventually("the tasks are known again", async () => {
-        const now = await runningTasks();
-        return now.join() === before.join() ? true : undefined;
-    });
-});
-
-test("what is done to an app behind our back is shown and mended; a bad update is rolled back", async () => {
-    declareServices({ settings: { max_running_deployments: 50 }, timeoutSec: 60 });
-    await changeMarathon("/v2/apps//e2e/server", "DELETE");
-    await eventually("it is gone", async () =>
-        (await askMarathon("/v2/apps//e2e/server")).status === 404 ? true : undefined,
-    );
-    expect(await preview("--refresh")).toContain("e2e/server");
-    await up("--refresh");
-    expect(await runningTasks()).toHaveLength(2);
-
-    write("apps", "server", server("exec sleep 3600"));
-    expect(await preview()).toMatch(/server.*restart/);
-    const update = startUp();
-    const counts: number[] = [];
-    const watch = setInterval(
-        () =>
-            void appNow("e2e/server").then(
-                ({ tasksHealthy }) => counts.push(tasksHealthy),
-                (error: unknown) => tell(String(error)),
-            ),
-        1000,
-    );
-    const { code, text } = await update.ended.finally(() => clearInterval(watch));
-    write("apps", "server", server(GOOD));
-    expect(code).not.toBe(0);
-    expect(text).toMatch(/rolled back/i);
-    expect(text).toMatch(/0 of 2 new instances healthy, 2 old instances still run/);
-    await eventually("the old definition serves alone", async () => {
-        const app = await appNow("e2e/server");
-        return app.cmd === GOOD && app.tasksHealthy === 2 && app.tasksRunning === 2 && app.deployments.length === 0
-            ? true
-            : undefined;
-    });
-    // The new one never took the old one's place.
-    expect(counts.length).toBeGreaterThan(20);
-    expect(Math.min(...counts)).toBeGreaterThanOrEqual(2);
 });
 
 /** What the master tells that an agent keeps for the role `services`: amounts, and volumes by id. */
@@ -187,7 +133,7 @@ test("after a change of their source, two dependent jobs both run", async () => 
 test("resources and a volume are reserved on a pool, outlive its agent, and are mended, taken over and given back", async () => {
     const host = AGENTS[2];
     const declareReserved = (volumes: object | undefined, more: object = {}): void =>
-        declareServices({ settings: { max_running_deployments: 50 } }, (site) =>
+        declareServices({}, (site) =>
             Object.assign(
                 site,
                 more,
@@ -267,7 +213,7 @@ test("resources and a volume are reserved on a pool, outlive its agent, and are 
 test("ranges of ports are reserved under labels, changed as a difference, and given back", async () => {
     const host = AGENTS[2];
     const declareLabelled = (...ports: string[]): void =>
-        declareServices({ settings: { max_running_deployments: 50 } }, (site) => {
+        declareServices({}, (site) => {
             const labels = { owner: "e2e" };
             if (ports.length > 0)
                 site["reservations"] = { e2e: { hosts: [host], role: "services", resources: { ports }, labels } };

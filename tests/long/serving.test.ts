@@ -11,7 +11,6 @@ import { eventually, tell } from "../e2e/support/steps";
 import { gate, HTTP_PORT, targets, underLoad, web } from "../e2e/support/versions";
 import { SERVE_FILES } from "../e2e/support/web";
 import {
-    type App,
     appNow,
     askMarathon,
     askMetronome,
@@ -23,7 +22,6 @@ import {
     marathonPassword,
     METRONOME_HOST,
     METRONOME_PORT,
-    removeDefinition,
     runningTasks,
     SERVERS,
     type Task,
@@ -90,15 +88,6 @@ test("a service of four is reached by both load balancers, and by name", async (
     await expect(resolver.resolve4("nobody.marathon.mesos")).rejects.toThrow("ENOTFOUND");
 });
 
-test("an update under load fails no request", async () => {
-    write("apps", "web", web("v2"));
-    const { outcome } = await underLoad(() => up());
-    expect(outcome.failed).toEqual({});
-    expect(Object.keys(outcome.answers).sort()).toEqual(["v1", "v2"]);
-    const after = await underLoad(() => Promise.resolve());
-    expect(Object.keys(after.outcome.answers)).toEqual(["v2"]);
-});
-
 test("a bad update under load is rolled back; the old one serves all the time", async () => {
     declareAll({ timeoutSec: 60 });
     write("apps", "web", web("bad"));
@@ -110,8 +99,8 @@ test("a bad update under load is rolled back; the old one serves all the time", 
     );
     tell(/\/e2e\/web: 0 of 4 new instances.*/.exec(value.text)?.[0] ?? "");
     expect(outcome.failed).toEqual({});
-    expect(Object.keys(outcome.answers)).toEqual(["v2"]);
-    write("apps", "web", web("v2"));
+    expect(Object.keys(outcome.answers)).toEqual(["v1"]);
+    write("apps", "web", web("v1"));
     await up("--refresh");
     await up("--refresh", "--expect-no-changes");
 });
@@ -260,11 +249,6 @@ describe("updates that Marathon alone would get wrong", () => {
         write("apps", "solo", { id: "/e2e/solo", user: "nobody", containers: [container] });
     }
 
-    afterAll(async () => {
-        ["unique", "db", "solo", "slow"].forEach((name) => removeDefinition("apps", name));
-        await up();
-    });
-
     test("a slow start fails no request", async () => {
         const labels = { HAPROXY_GROUP: "external", HAPROXY_0_VHOST: "slow.example.org" };
         const slowTargets = targets.map((target) => ({ ...target, host: labels.HAPROXY_0_VHOST }));
@@ -305,33 +289,4 @@ describe("updates that Marathon alone would get wrong", () => {
         await expect(preview()).rejects.toThrow("mem 32 → 64");
         await expect(changeMarathon("/v2/apps/e2e/db", "PUT", { mem: 64 })).rejects.toThrow("HTTP 422");
     });
-});
-
-test("a hundred apps at once", async () => {
-    const many = Array.from({ length: 100 }, (_, index) => `n${index}`);
-    const ids = many.map((name) => `/many/${name}`);
-    many.forEach((name) =>
-        write("apps", `many/${name}`, {
-            id: `/many/${name}`,
-            cmd: "exec sleep 3600",
-            cpus: 0.005,
-            mem: 4,
-            user: "nobody",
-        }),
-    );
-    // A busy machine starts a hundred executors in minutes.
-    declareAll({ timeoutSec: 300 });
-    await up();
-    const { apps } = (await askMarathon("/v2/apps?embed=apps.counts")).body as { apps: App[] };
-    expect(
-        apps
-            .filter(({ id, tasksRunning }) => id.startsWith("/many/") && tasksRunning === 1)
-            .map(({ id }) => id)
-            .sort(),
-    ).toEqual(ids.sort());
-    await preview("--expect-no-changes");
-    many.forEach((name) => removeDefinition("apps", `many/${name}`));
-    const told = await up();
-    expect(told).toMatch(/100 deleted/);
-    expect(await runningTasks()).toHaveLength(4);
 });

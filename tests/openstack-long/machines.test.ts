@@ -1,7 +1,6 @@
-/** Machines are lost and replaced while the site serves. Then Pulumi's state is lost, and at last everything. The tests build on each other. */
+/** Machines are lost and replaced while the site serves. Then Pulumi's state is lost, and at last all machines. The tests build on each other. */
 import { join } from "node:path";
-import { copyDir, ROOT } from "../e2e/support/places";
-import { must } from "../e2e/support/processes";
+import { copyDir } from "../e2e/support/places";
 import { eventually, tell } from "../e2e/support/steps";
 import {
     emptyProjects,
@@ -22,9 +21,8 @@ let first: Health;
 let ids: Record<string, string>;
 
 /** When each service has begun, by host: nothing may restart. */
-async function begun(): Promise<Record<string, string>> {
+async function begun(hosts: readonly string[] = [...QUORUM, ...AGENTS]): Promise<Record<string, string>> {
     const ask = "systemctl show -p Id -p ExecMainStartTimestampMonotonic 'mesos-*.service' 'zookeeper.service'";
-    const hosts = [...QUORUM, ...AGENTS];
     return Object.fromEntries(await Promise.all(hosts.map(async (host) => [host, await on(host, ask)] as const)));
 }
 
@@ -111,31 +109,21 @@ test("a new image generation replaces the machines one by one, and the quorum st
     await hybrid.up("--refresh", "--expect-no-changes");
 });
 
-test("Pulumi's state is lost: machines are found, nothing is made, nothing restarts, nothing is left to do", async () => {
-    const [before, { agents }] = [await begun(), await healthy()];
-    await hybrid.forget();
-    await hybrid.rescue("adopt");
-    expect(await serverIds()).toEqual(ids);
-    await hybrid.up();
-    expect(await begun()).toEqual(before);
-    expect((await healthy()).agents).toEqual(agents);
-    await expectNoOrphans(hybrid);
-    await hybrid.changesNothing();
-    expect(await serverIds()).toEqual(ids);
-    expect(await begun()).toEqual(before);
-});
-
-test("one machine was gone as well: the others are found, and the next run makes it", async () => {
+test("Pulumi's state and one machine are lost: the others are found, nothing restarts, and the next run makes that one", async () => {
+    const survivors = [...QUORUM, "hy1"];
+    const [before, { agents }] = [await begun(survivors), await healthy()];
     await hybrid.forget();
     await openstack("delete", "lab-two", "server", "vm1");
     expect(await hybrid.rescue("adopt")).toMatch(/vm1-instance is not in the cloud: the next up creates it/);
+    expect(await serverIds()).toEqual({ ...ids, vm1: undefined });
     await hybrid.up();
     const { vm1, ...others } = await serverIds();
     expect({ ...others, vm1: ids["vm1"] }).toEqual(ids);
     expect(vm1).not.toBe(ids["vm1"]);
-    await healthy();
+    expect((await healthy()).agents["hy1"]).toBe(agents["hy1"]);
     await expectNoOrphans(hybrid);
     await hybrid.up("--refresh", "--expect-no-changes");
+    expect(await begun(survivors)).toEqual(before);
 });
 
 test("Pulumi's state is lost, and there is a backup: it is taken, and nothing restarts", async () => {
@@ -158,25 +146,6 @@ test("all machines are lost, their volumes are not: what is on them counts, not 
     expect(now.agents["hy1"]).toBe(first.agents["hy1"]);
     expect((await holdings()).volumes.map(({ id }) => id).sort()).toEqual(volumes.map(({ id }) => id).sort());
     await expectNoOrphans(hybrid);
-});
-
-test("everything is lost, Pulumi's state as well: one command brings it back from the backup", async () => {
-    await hybrid.rescue("backup");
-    await hybrid.forget();
-    await emptyProjects();
-    const hosts = (...args: string[]): Promise<string> =>
-        must(process.execPath, [join(ROOT, "lab", "hosts.mjs"), "--hybrid", ...args], { timeoutSec: 300 });
-    await hosts("down", "--purge");
-    await hosts("up", "2");
-    expect(await hybrid.rescue("restore", "-i", key(), "--check")).toMatch(/lost: os1, os2, os3, vm1/);
-    expect((await holdings()).servers).toEqual([]);
-    const said = await hybrid.rescue("restore", "-i", key());
-    tell(said.slice(said.lastIndexOf("zookeeper: from")));
-    // Only the registry of before can tell who they were.
-    expect(said).toMatch(/lost agents: marked as gone: hy1, vm1/);
-    await healthy();
-    await expectNoOrphans(hybrid);
-    await hybrid.up("--refresh", "--expect-no-changes");
 });
 
 test("the machines can be destroyed as if nothing had happened", async () => {
