@@ -53,7 +53,7 @@ function declareSite(change: (site: Site) => void = () => undefined): void {
     write("jobs", "slow", { ...job("e2e.slow", `echo working; [ -e ${BROKEN} ] || sleep 100000`), schedules });
     declareServices({}, (site) => {
         Object.assign(site, balanced, {
-            monitoring: { ...watched.monitoring, alerts: { forSec: 2, failedTasks: 1000 } },
+            monitoring: { ...watched.monitoring, everySec: 2, alerts: { forSec: 2, failedTasks: 1000 } },
         });
         Object.assign(site.masters, { agentPingTimeoutSec: 5, maxAgentPingTimeouts: 5 });
         (site["frameworks"] as Record<string, unknown>)["workqueue"] = { roles: ["workqueue"], users: ["nobody"] };

@@ -14,7 +14,7 @@ const PER_SECOND = 20;
 export const balanced = { loadBalancer: { hosts: [...SERVERS], httpPort: HTTP_PORT } };
 /** Who watches, likewise. */
 export const watched = {
-    monitoring: { hosts: [METRONOME_HOST], port: PROMETHEUS_PORT, everySec: 2, alerts: { forSec: 2 } },
+    monitoring: { hosts: [METRONOME_HOST], port: PROMETHEUS_PORT, everySec: 10 },
 };
 
 /**
