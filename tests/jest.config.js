@@ -10,12 +10,19 @@ const onHosts = {
     globalSetup: "<rootDir>/tests/e2e/support/globalSetup.ts",
     globalTeardown: "<rootDir>/tests/e2e/support/globalTeardown.ts",
 };
+const besideOthers = { setupFiles: ["<rootDir>/tests/e2e/support/priority.ts"] };
 const onSavedLab = {
+    ...besideOthers,
     globalSetup: "<rootDir>/tests/e2e/support/longSetup.ts",
     globalTeardown: "<rootDir>/tests/e2e/support/longTeardown.ts",
     setupFilesAfterEnv: ["<rootDir>/tests/e2e/support/eachLongSuite.ts"],
 };
-const onCloud = { ...onHosts, testTimeout: 1_200_000, globalSetup: "<rootDir>/tests/openstack/support/globalSetup.ts" };
+const onCloud = {
+    ...onHosts,
+    ...besideOthers,
+    testTimeout: 1_200_000,
+    globalSetup: "<rootDir>/tests/openstack/support/globalSetup.ts",
+};
 
 module.exports = {
     rootDir: "..",
@@ -35,6 +42,6 @@ module.exports = {
         tier("long", { ...onSavedLab, testTimeout: 1_800_000 }),
         tier("openstack", onCloud),
         tier("openstack-long", onCloud),
-        tier("package", { testTimeout: 1_800_000 }),
+        tier("package", { ...besideOthers, testTimeout: 1_800_000 }),
     ],
 };

@@ -10,14 +10,14 @@ const transform = {
 };
 
 /** The default time limit is longer than Jest's five seconds, because a machine that others share may stall. */
-module.exports.tier = (name, { testTimeout = 60_000, ...settings } = {}) => ({
+module.exports.tier = (name, { testTimeout = 60_000, setupFiles = [], ...settings } = {}) => ({
     displayName: name,
     rootDir: join(__dirname, ".."),
     testEnvironment: "node",
     runtime: "<rootDir>/tests/runtime.js",
     transform,
     moduleNameMapper: { "/packageFile$": "<rootDir>/tests/packageFile.js" },
-    setupFiles: ["<rootDir>/tests/workloads.js", "<rootDir>/tests/timeLimit.js"],
+    setupFiles: ["<rootDir>/tests/workloads.js", "<rootDir>/tests/timeLimit.js", ...setupFiles],
     testMatch: [`<rootDir>/tests/${name}/**/*.test.ts`],
     globals: { testTimeoutMs: testTimeout },
     ...settings,

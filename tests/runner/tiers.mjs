@@ -233,8 +233,6 @@ const folderSuites = (name, workers = 1, only = undefined) =>
 
 /** For tiers without tight time limits: they take only the processor time that others leave. */
 const PATIENT = 19;
-/** There is only one cloud, so its suites would otherwise end long after all others. */
-const URGENT = -5;
 
 /** @type {Record<string, Tier>} */
 export const tiers = {
@@ -370,7 +368,6 @@ export const tiers = {
         parts: [inLanes(folderSuites("openstack"), { count: 1, around: onCloud })],
         beside: "long",
         queue: "cloud",
-        niceness: URGENT,
     },
     package: {
         what: "installed from a package and from Git: a laptop behind a bastion, and pipelines",
@@ -386,6 +383,5 @@ export const tiers = {
         parts: [inLanes(folderSuites("openstack-long"), { count: 1, around: onCloud })],
         beside: "long",
         queue: "cloud",
-        niceness: URGENT,
     },
 };
