@@ -48,7 +48,8 @@ export class Person {
     private async waitFor(what: string, probe: () => Promise<unknown>): Promise<void> {
         let shown = "";
         const look = async (): Promise<unknown> => (await probe()) ?? void (shown = await this.read());
-        await eventually(what, look, { timeoutSec: 60, everyMs: 300 }, () => shown);
+        const explain = (): string => [shown, ...(this.page?.log ?? [])].join("\n");
+        await eventually(what, look, { timeoutSec: 60, everyMs: 300 }, explain);
     }
 
     public leave = (): Promise<void> => this.browser.close();
