@@ -1,4 +1,4 @@
-"""neutron-linuxbridge-agent with two fixes of its rules against forged MAC addresses.
+"""neutron-linuxbridge-agent with two fixes to its rules against forged MAC addresses.
 
 New kernels refuse to delete an ebtables rule that has a set of addresses. The agent would retry forever and connect no other
 instance. Flushing the chain has the same effect and works.

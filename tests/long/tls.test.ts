@@ -70,12 +70,12 @@ async function interruptUp(...patterns: RegExp[]): Promise<void> {
     await running.ended;
 }
 
-/** The lives of all services but the members themselves. */
+/** The invocation ids of all services except ZooKeeper. */
 async function others(): Promise<Record<string, string>> {
     return Object.fromEntries(Object.entries(await invocations()).filter(([key]) => !key.endsWith("/zookeeper")));
 }
 
-/** What the quorums were like while `work` was done under load: requests to the app, and reads in one session of ZooKeeper, of which none fails. */
+/** Records the quorums during `work`. No request to the app may fail, nor any read in a ZooKeeper session. */
 async function observed(work: () => Promise<unknown>): Promise<History> {
     const [histories, readings]: [History[], Readings[]] = [[], []];
     const outcome = await underLoad(async () =>
@@ -92,7 +92,7 @@ async function observed(work: () => Promise<unknown>): Promise<History> {
     return history;
 }
 
-/** The same, and Mesos notices nothing: its leader stays where it is, and all that runs. */
+/** The same, and Mesos notices nothing: it keeps its leader, and nothing but ZooKeeper restarts. */
 async function unharmed(work: () => Promise<unknown>): Promise<History> {
     const [ids, tasks, lives, leader] = [await agentIds(), await runningTasks(), await others(), await leadingMaster()];
     const history = await observed(work);
@@ -176,7 +176,7 @@ test("both require TLS: agents are drained in turn, the app is at its full count
     expect(await spoken(ca)).toEqual(["TLS"]);
     expect(Math.min(...(await handshakes()))).toBeGreaterThan(0);
     expect(await plainTaken()).toEqual([false, false, false, false]);
-    // Executors come by the agent's socket, and are found again through it.
+    // Executors connect through the agent's socket, also after the agent restarts.
     const tasks = await eventually("all of the app's tasks run again", async () => {
         const now = await runningTasks();
         return now.length === 4 ? now : undefined;
@@ -286,7 +286,7 @@ test("a fourth member joins with the ensemble's own mode, and leaves again", asy
     expect(await takesPlain(FOURTH, ELECTION)).toBe(false);
     expect(await shown(FOURTH, ELECTION)).toMatch(new RegExp(`subject=.*CN ?= ?zookeeper-${FOURTH}\n`));
     changeSite({ hasFourth: false });
-    // Those that stay would not follow a leader that they know no more.
+    // The remaining members would not follow a leader that has left their configuration.
     if ((await zookeeperMode(FOURTH)) === "leader") {
         await on(FOURTH, "systemctl restart zookeeper.service");
         await eventually("it follows", async () => ((await zookeeperMode(FOURTH)) === "follower" ? true : undefined));

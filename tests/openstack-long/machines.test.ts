@@ -1,4 +1,4 @@
-/** Machines are lost and replaced while the site serves. Then Pulumi's state is lost, and at last all machines. The tests build on each other. */
+/** Machines are lost and replaced while the site serves. Then Pulumi's state is lost, and finally every machine. The tests build on each other. */
 import { join } from "node:path";
 import { copyDir } from "../e2e/support/places";
 import { eventually, tell } from "../e2e/support/steps";

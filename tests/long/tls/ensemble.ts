@@ -37,7 +37,7 @@ export async function plainTaken(): Promise<boolean[]> {
     return [...all, await takesPlain(await leader(), PEERS)];
 }
 
-/** What a port shows of itself. */
+/** What `openssl s_client` prints for a port. */
 export function shown(host: string, port: number, ...options: string[]): Promise<string> {
     const from = QUORUM.find((one) => one !== host) ?? "";
     const args = ["-connect", `${addressOf(host)}:${port}`, ...options].join(" ");
@@ -82,7 +82,7 @@ export async function handshakes(): Promise<number[]> {
     return counts.map(Number);
 }
 
-/** A member and then the leader come back: others know and trust what they show now. */
+/** Restarts a follower and then the leader. The others must accept their current certificates. */
 export async function restartsWell(): Promise<void> {
     const first = await leader();
     const follower = QUORUM.find((host) => host !== first) ?? "";

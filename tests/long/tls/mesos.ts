@@ -57,7 +57,7 @@ async function connected(): Promise<string[]> {
         .sort();
 }
 
-/** Everything that speaks to Mesos does so: schedulers, a job's executor, and what watches. */
+/** The schedulers, a job's executor and Prometheus all reach Mesos. */
 export async function expectWorking(): Promise<void> {
     await healthy();
     await eventually("both schedulers are connected", async () =>
@@ -66,7 +66,7 @@ export async function expectWorking(): Promise<void> {
     const { body } = await askMetronome("/v1/jobs/e2e-tick/runs", "POST");
     const { id } = body as { id: string };
     await eventually(
-        "a run of the job is over, well",
+        "a run of the job has succeeded",
         async () => {
             const { history } = (await askMetronome("/v1/jobs/e2e-tick?embed=history")).body as {
                 history: { successfulFinishedRuns: { id: string }[] };
