@@ -65,6 +65,8 @@ export function hostFiles(settings, name, options = {}) {
     ["etc/ssh/sshd_config.d/90-lab.conf", "KexAlgorithms curve25519-sha256\n", 0o644],
     // Nearly every login would otherwise start a service manager for root, and stop it again ten seconds later.
     ["etc/systemd/logind.conf.d/90-lab.conf", "[Login]\nUserStopDelaySec=infinity\n", 0o644],
+    // Java's optimizing compiler would take a quarter of ZooKeeper's processor time, and gains nothing on so small a site.
+    ["usr/lib/systemd/system/zookeeper.service.d/90-lab.conf", "[Service]\nEnvironment=JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1\n", 0o644],
     ["etc/systemd/system/lab-cgroups.service", readFileSync(join(texts, "lab-cgroups.service"), "utf8"), 0o644],
     ["usr/local/sbin/lab-cgroups", readFileSync(join(texts, "lab-cgroups"), "utf8"), 0o755],
     ["root/.ssh/authorized_keys", readFileSync(`${settings.key}.pub`, "utf8"), 0o600],

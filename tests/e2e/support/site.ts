@@ -66,7 +66,7 @@ export async function healthy(
             last = now.problems;
             return last.length === 0 ? now : undefined;
         },
-        { timeoutSec, everyMs: 300 },
+        { timeoutSec },
         () => `(${last.join("; ")})`,
     );
 }

@@ -13,21 +13,27 @@ export const tellName = (): void => tell(`▸ ${expect.getState().currentTestNam
 export interface Patience {
     /** @default 60 */
     readonly timeoutSec?: number;
-    /** @default 200 */
+    /** @default - see {@link choosePause} */
     readonly everyMs?: number;
 }
 
 export const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
+/** Probes take processor time from all labs. So they get rarer during a long wait, and a slow one runs at most half of the time. */
+const choosePause = (waitedMs: number, probeMs: number): number =>
+    Math.max(200, Math.min(waitedMs / 10, 1000), Math.min(probeMs, 3000));
+
 /** Polls until `probe` gives a value; what it threw last, or `state()`, explains why it did not. */
 export async function eventually<T>(
     what: string,
     probe: () => Promise<T | undefined> | T | undefined,
-    { timeoutSec = 60, everyMs = 200 }: Patience = {},
+    { timeoutSec = 60, everyMs }: Patience = {},
     state: () => string = () => "",
 ): Promise<T> {
-    const deadline = Date.now() + timeoutSec * 1000;
+    const start = Date.now();
+    const deadline = start + timeoutSec * 1000;
     for (;;) {
+        const probedAt = Date.now();
         const value = await probe();
         if (value !== undefined) {
             return value;
@@ -35,6 +41,6 @@ export async function eventually<T>(
         if (Date.now() > deadline) {
             throw new Error(`${what}: not within ${timeoutSec} s ${state()}`.trim());
         }
-        await pause(everyMs);
+        await pause(everyMs ?? choosePause(probedAt - start, Date.now() - probedAt));
     }
 }

@@ -166,14 +166,10 @@ export async function everyResultOnce(jobs: number): Promise<void> {
 
 /** Waits until so many workers run. @returns what the leader says then */
 export const working = (least: number): Promise<NonNullable<Awaited<ReturnType<typeof leader>>>> =>
-    eventually(
-        `${least} workers run`,
-        async () => {
-            const now = await leader();
-            return now !== undefined && workersOf(now.report, "running") >= least ? now : undefined;
-        },
-        { timeoutSec: 60, everyMs: 200 },
-    );
+    eventually(`${least} workers run`, async () => {
+        const now = await leader();
+        return now !== undefined && workersOf(now.report, "running") >= least ? now : undefined;
+    });
 
 /** Running tasks of the framework, as the master has them. */
 export async function workerTasks(): Promise<string[]> {

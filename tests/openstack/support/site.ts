@@ -71,20 +71,24 @@ export interface Health {
 }
 
 /** Waits until one ensemble serves, one master leads, and exactly these hosts have an active agent. */
-export async function healthy(expected: readonly string[] = AGENTS, timeoutSec = 90): Promise<Health> {
+export async function healthy(
+    expected: readonly string[] = AGENTS,
+    timeoutSec = 90,
+    quorum: readonly string[] = QUORUM,
+): Promise<Health> {
     await holdings();
     let last = "";
     return eventually(
         "the site is healthy",
         async () => {
-            const modes = await Promise.all(QUORUM.map(zookeeperMode));
-            const leaders = [...new Set(await Promise.all(QUORUM.map(leaderBy)))];
+            const modes = await Promise.all(quorum.map(zookeeperMode));
+            const leaders = [...new Set(await Promise.all(quorum.map(leaderBy)))];
             const [leader = ""] = leaders;
             const list = leader === "" ? [] : await agents(leader).catch(() => []);
             const active = list.filter((agent) => agent.active);
             last = JSON.stringify({ modes, leaders, agents: active.map(({ hostname }) => hostname).sort() });
             const isWell =
-                [...modes].sort().join() === "follower,follower,leader" &&
+                [...modes].sort().join() === (quorum.length === 1 ? "standalone" : "follower,follower,leader") &&
                 leaders.length === 1 &&
                 leader !== "" &&
                 active
@@ -95,7 +99,7 @@ export async function healthy(expected: readonly string[] = AGENTS, timeoutSec =
                 ? { leader, agents: Object.fromEntries(active.map(({ hostname, id }) => [hostname, id])) }
                 : undefined;
         },
-        { timeoutSec, everyMs: 1000 },
+        { timeoutSec },
         () => last,
     );
 }
