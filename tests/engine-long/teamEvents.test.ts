@@ -179,7 +179,7 @@ const drawSequences = (event: fc.Arbitrary<TeamEvent>, numRuns: number): TeamEve
         seed: Number(process.env["PULUMI_MESOS_SEED"] ?? 1),
         numRuns,
     });
-const random = drawSequences(anyEvent, countRuns(3, 20));
+const random = drawSequences(anyEvent, countRuns(1, 20));
 
 /** A few random ones would rarely have these. */
 const known: TeamEvent[][] = [

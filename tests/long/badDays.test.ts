@@ -7,8 +7,7 @@
 import fc from "fast-check";
 import { ChangingSite, CONFIRM } from "../e2e/support/changingSite";
 import { lab, on, powerOn } from "../e2e/support/hosts";
-import { copyDir } from "../e2e/support/places";
-import { parentOf, processesLike } from "../e2e/support/processes";
+import { killEngine } from "../e2e/support/interrupt";
 import { failingUp, refusedPreview, startUp, up, upWith } from "../e2e/support/stack";
 import { pause } from "../e2e/support/steps";
 import { tryVerb } from "../e2e/support/verbs";
@@ -76,9 +75,7 @@ const faults: Record<string, (step: Step) => Promise<void>> = {
         const running = startUp();
         await running.says(/ updating /);
         await pause((choice % 8) * 1000);
-        const [plugin] = processesLike(new RegExp(`${copyDir()}/bin/plugin/plugin\\.js`));
-        const engine = plugin === undefined ? undefined : parentOf(plugin);
-        if (engine !== undefined) process.kill(engine, "SIGKILL");
+        killEngine();
         await running.ended;
     },
 
@@ -142,7 +139,7 @@ beforeAll(async () => {
     await site.waitUntilWorking();
 });
 
-test.each(planSteps(countRuns(FAULTS.length, 6 * FAULTS.length)))(
+test.each(planSteps(countRuns(4, 6 * FAULTS.length)))(
     `step $# of seed ${SEED}: $fault, with a change of $change (choice $choice)`,
     async (step) => {
         const twoLeaders = await site.findTwoLeaders(async () => {

@@ -1,4 +1,7 @@
-/** While the production of the model site runs, each host that holds work is lost in turn. Each test builds on those before it. */
+/**
+ * While the production of the model site runs, hosts that hold work are lost in turn. `PULUMI_MESOS_RUNS` is their number. Each test builds
+ * on those before it.
+ */
 import { powerOn } from "../e2e/support/hosts";
 import { awaitMoreJobs, checkUploads, cutPower, followAdvice } from "../e2e/support/model/losses";
 import { Model } from "../e2e/support/model/model";
@@ -15,6 +18,7 @@ import { DOMAIN, MODEL_HOSTS, SPARE_HOSTS } from "../e2e/support/model/overlay";
 import { awaitLatest, listRpms, loadLatest } from "../e2e/support/model/releases";
 import { followSecondStratum0, onHost, pushToO2 } from "../e2e/support/model/surroundings";
 import { NO_SITE, startFrom } from "../e2e/support/startingPoints";
+import { countRuns } from "../support/searches";
 
 const NOTEBOOKS = ["heavy-flavour", "jets"];
 /** One for each host that has returned. */
@@ -73,7 +77,8 @@ const losses = [
     },
 ] as const;
 
-test.each(losses)("$kind is lost, and changes nothing when it returns", async (loss) => {
+// The usual sample is the last two: `movingWork` and `delivery` also lose a production and a store.
+test.each(losses.slice(-countRuns(2)))("$kind is lost, and changes nothing when it returns", async (loss) => {
     const host = MODEL_HOSTS[loss.kind];
     const listFiles = (): Promise<string> => onHost(host, `find ${loss.folder} -type f -printf '%p %T@\\n' | sort`);
     const { run } = await readProduction();

@@ -1,6 +1,7 @@
-/** The README's two ways to install, and a colleague's `npm ci` afterwards, with each supported npm. */
+/** The README's two ways to install, and a colleague's `npm ci` afterwards, with the supported versions of npm. `PULUMI_MESOS_RUNS` is their number. */
 import { copyFileSync, readFileSync, rmSync } from "node:fs";
 import { basename, delimiter, join } from "node:path";
+import { countRuns } from "../support/searches";
 import { makeFolder, pack, root, run } from "./support/installed";
 
 /** npm 12 does not run on Node.js 20. */
@@ -18,7 +19,8 @@ beforeAll(() => {
     run(built, "sh", "-ec", `npm pkg delete scripts; ${COMMIT}`);
 });
 
-describe.each(["10.9.11", "11.21.3", "12.2.3"])("npm %s", (version) => {
+// The other suites install with the npm that comes with Node.js.
+describe.each(["12.2.3", "11.21.3", "10.9.11"].slice(0, countRuns(1)))("npm %s", (version) => {
     const tools = makeFolder(`npm-${version}`);
     const path = [join(tools, "node_modules", ".bin"), process.env["PATH"]].join(delimiter);
     const shell = (cwd: string, line: string): string => run(cwd, "env", `PATH=${path}`, "sh", "-ec", line);

@@ -72,4 +72,4 @@ const sites = [
     ["a66aec9", testTasks],
 ] as const;
 
-describeOnHosts.each(sites.slice(0, countRuns(2)))("a site of %s", (release, defineTests) => defineTests(release));
+describeOnHosts.each(sites.slice(0, countRuns(1)))("a site of %s", (release, defineTests) => defineTests(release));

@@ -186,13 +186,19 @@ const onPython36 = (part) => ({
     },
 });
 
-/** Each version counts as one suite. @param {string} version */
+/**
+ * Each version counts as one suite. The lock files are tested on all of them. The hosts' code runs on the oldest and the newest, and on
+ * those between with `PULUMI_MESOS_RUNS=all`.
+ * @param {string} version
+ */
 const onSystemPython = (version) =>
     commandSuite(`Python ${version}`, async (run) => {
         const runThere = withVariables(run, await preparePython(version));
+        const jest = ["jest", "--config", "tests/jest.config.js", "--maxWorkers=4", "--selectProjects", "pythons"];
+        const isBetween = systemPythons.slice(1, -1).includes(version);
+        if (isBetween && process.env.PULUMI_MESOS_RUNS !== "all") return runThere("npx", jest);
         const { failed } = await pytestSuites().start(runThere);
-        const jest = ["jest", "--config", "tests/jest.config.js", "--maxWorkers=4", "--selectProjects"];
-        return (await runThere("npx", [...jest, "pythons", "python36"])) && failed.length === 0;
+        return (await runThere("npx", [...jest, "python36"])) && failed.length === 0;
     });
 
 /** Some suites start the command, which must not see the user's stacks. */
@@ -230,6 +236,30 @@ const needsLimits = () =>
 /** @param {string} name of a folder in tests/ @param {number} [workers] suites on hosts share them, so the default is one */
 const folderSuites = (name, workers = 1, only = undefined) =>
     jestSuites({ config: "tests/jest.config.js", args: [`--selectProjects=${name}`, `--maxWorkers=${workers}`], only });
+
+const SLOW_JOURNEYS = [
+    "tls",
+    "builds",
+    "services",
+    "workqueue",
+    "renewal",
+    "hostLosses",
+    "availability",
+    "servers",
+    "lostState",
+    "lostMasters",
+    "analysis",
+    "mixedSystems",
+    "powerCuts",
+    "lostData",
+    "badDays",
+    "monitoring",
+    "onCall",
+    "delivery",
+    "reboot",
+    "outages",
+    "sharing",
+];
 
 /** For tiers without tight time limits: they take only the processor time that others leave. */
 const PATIENT = 19;
@@ -343,16 +373,7 @@ export const tiers = {
                 hasRoom: hasRoomForSuite,
                 around: onFreshLab,
                 large: ["modelLosses", "modelSite"],
-                slow: [
-                    "tls",
-                    "badDays",
-                    "hostLosses",
-                    "lostMasters",
-                    "lostState",
-                    "availability",
-                    "servers",
-                    "lostData",
-                ],
+                slow: SLOW_JOURNEYS,
             }),
         ],
         around: async (run, work) => {
