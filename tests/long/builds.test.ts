@@ -1,7 +1,11 @@
-/** Release builds by `pulumi up`, with real aliBuild on real Mesos: what has passed is published, whole; what has not, not at all. */
-import { lab, on, powerOn } from "../e2e/support/hosts";
+/**
+ * Release builds with real aliBuild on real Mesos: what has passed is published whole, and nothing else is. Then builds get users of their
+ * own, and check pull requests. The tests build on each other.
+ */
+import { AGENTS, invocations, lab, on, powerOn, QUORUM } from "../e2e/support/hosts";
 import {
     addBuilds,
+    awaitMirror,
     buildNow,
     built,
     isOver,
@@ -15,20 +19,34 @@ import {
     STORE,
     storeStatus,
 } from "../e2e/support/builds";
+import { allSecrets, listChangedSecrets } from "../e2e/support/secrets";
+import { healthy } from "../e2e/support/site";
 import { declare, preview, up } from "../e2e/support/stack";
-import { eventually } from "../e2e/support/steps";
+import { marathonPassword, runningTasks } from "../e2e/support/work";
+import { testAccess, testRemoval } from "./builds/access";
+import { testPullChecks } from "./builds/pullChecks";
 
 const tarball = (name: string): string => `${name}.slc9_x86-64.tar.gz`;
 const GOOD = ["defaults-release-v1-1", "greeting-v1.0-1", "top-1-1"].map(tarball);
 
+/** The QA of the release `held` waits for this file. */
+const GO_ON = "/srv/e2e-go-on";
+
 beforeAll(placeUpstream);
 
+function declareBuilds(generations: object = {}): void {
+    declare((site) => {
+        addBuilds(site);
+        const { releases } = (site["workloads"] as { builds: { releases: Record<string, object> } }).builds;
+        releases["held"] = { ...releases["untrue"], qa: { command: `until [ -e ${GO_ON} ]; do sleep 1; done` } };
+        site["secrets"] = { generations };
+    });
+}
+
 test("one up installs it all, and a build from nothing is tested and published", async () => {
-    declare(addBuilds);
+    declareBuilds();
     await up();
-    await eventually("the mirror has everything", async () =>
-        (await storeStatus())?.mirror.every(({ freshAt }) => freshAt !== undefined) === true ? true : undefined,
-    );
+    await awaitMirror();
     const run = await built("good");
     expect([run.state, run.message]).toEqual(["published", ""]);
     expect(run.packages.map(({ name, reused }) => [name, reused])).toEqual([
@@ -119,3 +137,28 @@ test("the store is killed while a build goes on: it comes back with all it had, 
     expect(after).toEqual([run.run, ...before.map((one) => one.run)]);
     expect(await published()).toEqual({ packages, unfinished: [] });
 });
+
+test("the builds' password is renewed during a build, which is published, and nothing restarts", async () => {
+    const readLives = async () => [
+        await invocations(),
+        await runningTasks(),
+        await Promise.all(QUORUM.map((host) => on(host, "systemctl show -p Id,InvocationID marathon metronome"))),
+    ];
+    await healthy();
+    await marathonPassword();
+    await start("held");
+    const { run } = await runOf("held", ({ stage }) => stage === "qa");
+    const [former, lives] = [await allSecrets(), await readLives()];
+    declareBuilds({ "builds-password": 2 });
+    await up();
+    expect(listChangedSecrets(former, await allSecrets())).toEqual(["builds-password"]);
+    expect(await readLives()).toEqual(lives);
+    await Promise.all(AGENTS.map((host) => on(host, `touch ${GO_ON}`)));
+    expect(await runOf("held", isOver)).toMatchObject({ run, state: "published" });
+    expect((await published()).unfinished).toEqual([]);
+    await up("--refresh", "--expect-no-changes");
+});
+
+describe("access", testAccess);
+describe("pull requests", testPullChecks);
+describe("in the end", testRemoval);

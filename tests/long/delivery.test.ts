@@ -1,7 +1,7 @@
 /** From a build on Mesos to its users. The hosts have no CVMFS: the stratum 0 is a stand-in, and a client catches up by a copy. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { addBuilds, built, placeUpstream, STORE, storeStatus, UPSTREAM } from "../e2e/support/builds";
+import { addBuilds, awaitMirror, built, placeUpstream, STORE, storeStatus, UPSTREAM } from "../e2e/support/builds";
 import { addressOf, AGENTS, lab, on, powerOn, QUORUM } from "../e2e/support/hosts";
 import { LAB } from "../e2e/support/places";
 import { setUpStore } from "../e2e/support/shop";
@@ -64,10 +64,7 @@ test("a release waits for somebody else's transaction, which the store reports, 
     declare(addDeliveries);
     await up();
     await asOwner("transaction");
-    await eventually(
-        "the mirror has everything",
-        async () => (await storeStatus())?.mirror.every(({ freshAt }) => freshAt !== undefined) || undefined,
-    );
+    await awaitMirror();
     expect(await built("good")).toMatchObject({ state: "published" });
     await eventually(
         "the store reports it",

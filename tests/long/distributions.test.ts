@@ -1,4 +1,4 @@
-/** Mesos changes its release on a running site, is removed and installed again, and then comes as one package file and as a built tree. */
+/** Mesos changes its release on a running site, and then comes as one package file and as a built tree. */
 import { createHash } from "node:crypto";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -110,15 +110,6 @@ test("Mesos 1.11.0 to 1.10.0 and back: masters followers first, agents keep ids 
             expect((await on(host, "dpkg-query -W -f '${Version}' mesos")).trim()).toBe(`${version}-1~lab1`);
         }
     }
-});
-
-test("after destroy, up brings the site back to health", async () => {
-    await destroy();
-    declare();
-    await up();
-    await healthy();
-    expect(Object.keys(await agentIds()).sort()).toEqual(["bm4", "bm5", "bm6"]);
-    await up("--refresh", "--expect-no-changes");
 });
 
 test("a package file from the administrator's machine", async () => {

@@ -4,9 +4,9 @@ import type { SiteStatus } from "../../operations/observe/status/model";
 import type { TaskList } from "../../operations/observe/tasks/taskList";
 import { AGENTS, lab, on, powerOn, QUORUM } from "../e2e/support/hosts";
 import { healthy } from "../e2e/support/site";
-import { preview, type Site, up } from "../e2e/support/stack";
+import { preview, up } from "../e2e/support/stack";
 import { eventually } from "../e2e/support/steps";
-import { expectEverydayVerbs, listRunning, mustVerb, startVerb, tryVerb } from "../e2e/support/verbs";
+import { listRunning, mustVerb, startVerb, tryVerb } from "../e2e/support/verbs";
 import { balanced, balancersServe, underLoad, watched, writeWeb } from "../e2e/support/web";
 import { declareServices, marathonPassword, write } from "../e2e/support/work";
 
@@ -18,7 +18,7 @@ const small = { cpus: 0.05, mem: 32, user: "nobody" };
 
 const onAgents = (command: string): Promise<unknown> => Promise.all(AGENTS.map((host) => on(host, command)));
 
-function declareSite(change: (site: Site) => void = () => undefined): void {
+function declareSite(): void {
     writeWeb(2);
     const count = 'i=0; while :; do i=$((i+1)); echo "grüß $i"; sleep 1; done';
     write("apps", "talker", {
@@ -79,7 +79,6 @@ function declareSite(change: (site: Site) => void = () => undefined): void {
                 },
             },
         };
-        change(site);
     });
 }
 
@@ -370,18 +369,6 @@ test("without a leading master, and after a new one has forgotten the task, a jo
     await healthy(AGENTS, { timeoutSec: 180 });
     expect(await mustVerb("logs", "e2e.report")).toContain("done");
     await untilProblems((problems) => problems === "");
-});
-
-test("with certificates of the site's own authority for Mesos, Marathon and Metronome", async () => {
-    await preview("--refresh", "--expect-no-changes");
-    declareSite((site) => {
-        site["certificates"] = { authority: { protect: false, overlapHours: 0 } };
-        site.masters["tls"] = { mode: "offered" };
-        for (const kind of ["marathon", "metronome"]) Object.assign(site[kind] as object, { tls: { issuer: "site" } });
-    });
-    await up();
-    await untilProblems((problems) => problems === "");
-    await expectEverydayVerbs("/e2e/web", "e2e.report");
 });
 
 test("none of this has left drift", async () => {

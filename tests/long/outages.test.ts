@@ -2,8 +2,9 @@
 import { agentIds, agents, anotherMasterLeads, leaderBy, leadingMaster, zookeeperMode } from "../e2e/support/endpoints";
 import { History, Reader } from "../e2e/support/history";
 import { AGENTS, HOSTS, invocation, lab, on, powerOn, QUORUM, tryOn } from "../e2e/support/hosts";
+import { killEngine } from "../e2e/support/interrupt";
 import { copyDir, LAB } from "../e2e/support/places";
-import { parentOf, processesLike } from "../e2e/support/processes";
+import { processesLike } from "../e2e/support/processes";
 import { healthy } from "../e2e/support/site";
 import { exportState, forgetOutputs, startUp, type StateResource, up } from "../e2e/support/stack";
 import { SERVING_SITE, startFrom } from "../e2e/support/startingPoints";
@@ -137,11 +138,8 @@ test("the engine is killed during a rolling change: all stops with it, and the n
     declareImpatient();
     const running = startUp();
     await running.says(/turn 2 of 3/);
-    const plugin = processesLike(new RegExp(`${copyDir()}/bin/plugin/plugin\\.js`));
-    expect(plugin).toHaveLength(1);
-    const engine = parentOf(plugin[0] ?? 0) ?? 0;
     const began = Date.now();
-    process.kill(engine, "SIGKILL");
+    expect(killEngine()).toBe(true);
     await eventually(
         "the plugin and its SSH commands have stopped",
         () => {

@@ -1,6 +1,6 @@
 /**
- * All generated secrets of a site are made anew by one number, under a steady load of requests to what runs on it: no task starts
- * again, no quorum is lost, and the former secrets open nothing any more. Then a run that is killed at the worst moment.
+ * Secrets are renewed: first the executors' key, and then all others at once, under a steady load of requests. No task restarts for those, no
+ * quorum is lost, and the former secrets open nothing any more. Then a run is killed at the worst moment. The tests build on each other.
  */
 import { digestId } from "../../clients/zookeeper/acl";
 import { ERROR_CODE } from "../../clients/zookeeper/errors";
@@ -8,28 +8,34 @@ import type { ZooKeeperSession } from "../../clients/zookeeper/session";
 import { agentIds, ask, leadingMaster, openSession, operatorAuthAt } from "../e2e/support/endpoints";
 import { History } from "../e2e/support/history";
 import { AGENTS, invocations, QUORUM } from "../e2e/support/hosts";
-import { copyDir } from "../e2e/support/places";
-import { parentOf, processesLike } from "../e2e/support/processes";
+import { interruptUp } from "../e2e/support/interrupt";
 import { expectRolled } from "../e2e/support/rolled";
-import { allSecrets, secretsIn } from "../e2e/support/secrets";
+import { allSecrets, listChangedSecrets, secretsIn } from "../e2e/support/secrets";
 import { healthy } from "../e2e/support/site";
-import { exportState, forgetOutputs, preview, startUp, up } from "../e2e/support/stack";
+import { exportState, forgetOutputs, preview, up } from "../e2e/support/stack";
 import { eventually, tell } from "../e2e/support/steps";
-import { declareServices, MARATHON_PORT, marathonPassword, runningTasks, SERVERS } from "../e2e/support/work";
+import {
+    declareServices,
+    MARATHON_PORT,
+    marathonPassword,
+    removeDefinition,
+    runningTasks,
+    SERVERS,
+} from "../e2e/support/work";
 import { balanced, balancersServe, expectWatched, underLoad, watched, writeWeb } from "../e2e/support/web";
+import { testExecutorKey } from "./renewal/executorKey";
 
 const PARTS = ["/mesos", "/marathon", "/metronome"] as const;
 
 type Secrets = Readonly<Record<string, string>>;
 
-/** @param generation undefined: nothing is said of secrets */
 function declareSite(generation: number | undefined, instances = 4): void {
     writeWeb(instances);
     declareServices({}, (site) =>
         Object.assign(site, {
             ...balanced,
             ...watched,
-            ...(generation === undefined ? {} : { secrets: { generation } }),
+            secrets: { generation, generations: { "executor-key": 2 } },
         }),
     );
 }
@@ -113,12 +119,10 @@ async function activeAgents(secrets: Secrets): Promise<number> {
     return (JSON.parse(body) as Record<string, number>)["master/slaves_active"] ?? NaN;
 }
 
-const changedFrom = (before: Secrets, now: Secrets): string[] =>
-    Object.keys(now)
-        .filter((name) => now[name] !== before[name])
-        .sort();
+describe("one secret", testExecutorKey);
 
 test("all at once, under load: no task starts again, no quorum is lost, the former secrets open nothing", async () => {
+    removeDefinition("apps", "duo");
     declareSite(undefined);
     await up();
     await marathonPassword();
@@ -157,7 +161,7 @@ test("all at once, under load: no task starts again, no quorum is lost, the form
     tell(`longest without a leading master: ${history.longestWithoutLeader("mesos-master")} ms`);
 
     const present = await allSecrets();
-    expect(changedFrom(former, present)).toEqual(
+    expect(listChangedSecrets(former, present)).toEqual(
         Object.keys(former)
             .filter((name) => name !== "executor-key")
             .sort(),
@@ -186,19 +190,13 @@ test("killed when masters refuse all agents: tasks run on, and the next up goes 
     const [ids, tasks] = [await agentIds(), await runningTasks()];
     declareSite(3, 5);
     const outcome = await underLoad(async () => {
-        const running = startUp();
-        await running.says(/turn 3 of 3, the leader/);
-        await running.says(/registry recovered[^\n]*, 0 agents active/);
-        const [plugin = 0] = processesLike(new RegExp(`${copyDir()}/bin/plugin/plugin\\.js`));
-        process.kill(parentOf(plugin) ?? 0, "SIGKILL");
-        await running.ended;
-        forgetOutputs();
+        await interruptUp(/turn 3 of 3, the leader/, /registry recovered[^\n]*, 0 agents active/);
         const half = await allSecrets();
-        expect(changedFrom(former, half)).toContain("principal-agent");
+        expect(listChangedSecrets(former, half)).toContain("principal-agent");
         // It was really in the middle: the masters refuse agents.
         expect(await activeAgents(half)).toBeLessThan(AGENTS.length);
         await up();
-        expect(changedFrom(half, await allSecrets())).toEqual([]);
+        expect(listChangedSecrets(half, await allSecrets())).toEqual([]);
     });
     forgetOutputs();
     await marathonPassword();

@@ -6,10 +6,9 @@ import { ChangingSite, CONFIRM } from "../e2e/support/changingSite";
 import { agentIds, agents, leaderBy, openSession, zookeeperMode } from "../e2e/support/endpoints";
 import { DIARY, expectUninterrupted, Framework, tearDownFrameworks } from "../e2e/support/framework";
 import { addressOf, AGENTS, lab, on, powerOn, PREFIX, QUORUM, tryOn } from "../e2e/support/hosts";
-import { copyDir } from "../e2e/support/places";
-import { parentOf, processesLike } from "../e2e/support/processes";
+import { interruptUp } from "../e2e/support/interrupt";
 import { FAILOVER_SEC, healthy } from "../e2e/support/site";
-import { declare, destroy, failingUp, refusedPreview, type Site, startUp, up, upWith } from "../e2e/support/stack";
+import { declare, destroy, failingUp, refusedPreview, type Site, up, upWith } from "../e2e/support/stack";
 import { eventually, pause } from "../e2e/support/steps";
 import { METRONOME_PORT } from "../e2e/support/work";
 import { shareRoot } from "../e2e/support/zookeeperRoot";
@@ -143,11 +142,7 @@ test("three servers become five, which go on with two lost; then five become thr
 
     // Back: the engine is killed while the two leave.
     declareSize({ zookeeper: 5, masters: 3, quorum: 3 });
-    const running = startUp();
-    await running.says(new RegExp(`(${NEW.join("|")}): `));
-    const [plugin = 0] = processesLike(new RegExp(`${copyDir()}/bin/plugin/plugin\\.js`));
-    process.kill(parentOf(plugin) ?? 0, "SIGKILL");
-    await running.ended;
+    await interruptUp(new RegExp(`(${NEW.join("|")}): `));
     await up("--refresh");
     declareSize({ zookeeper: 5, masters: 3, quorum: 2 });
     await up();

@@ -17,6 +17,8 @@ import {
     SERVERS,
     write,
 } from "../e2e/support/work";
+import { testHttps } from "./services/https";
+import { testYamlProgram } from "./services/yamlProgram";
 
 /** Serves its folder; healthy as soon as it does. */
 const server = {
@@ -105,6 +107,7 @@ async function reservedOn(host: string): Promise<Record<string, number>> {
 test("after a change of their source, two dependent jobs both run", async () => {
     const run = { cmd: "true", cpus: 0.1, mem: 32, disk: 0, user: "nobody" };
     const dependents = ["e2e-left", "e2e-right"];
+    write("jobs", "tick", { id: "e2e-tick", run });
     // Without its option, the stand-in is the last version, the only one with dependencies.
     if (realPackage("metronome") === undefined) {
         declareServices({}, (site) =>
@@ -255,7 +258,10 @@ test("ranges of ports are reserved under labels, changed as a difference, and gi
     expect(await held()).toEqual([]);
 });
 
-test("taken out of the stack file they end with their framework and their state, and can come again", async () => {
+describe("a program in YAML", testYamlProgram);
+describe("HTTPS", testHttps);
+
+test("taken out of the stack file they end with their framework and their state", async () => {
     declare();
     const told = await up("--refresh");
     expect(told).toMatch(/\w+: framework \S+ is ended/);

@@ -6,11 +6,10 @@
 import { agentIds, leadingMaster, trustMesos, zookeeperMode } from "../e2e/support/endpoints";
 import { History, Reader, type Readings } from "../e2e/support/history";
 import { addressOf, AGENTS, invocations, lab, on, PREFIX, QUORUM } from "../e2e/support/hosts";
-import { copyDir } from "../e2e/support/places";
-import { parentOf, processesLike } from "../e2e/support/processes";
+import { interruptUp } from "../e2e/support/interrupt";
 import { expectRolled, lastRequestedRestart } from "../e2e/support/rolled";
 import { healthy } from "../e2e/support/site";
-import { failingUp, outputs, preview, refusedPreview, startUp, up } from "../e2e/support/stack";
+import { failingUp, outputs, preview, refusedPreview, up } from "../e2e/support/stack";
 import { eventually, tell } from "../e2e/support/steps";
 import { expectEverydayVerbs } from "../e2e/support/verbs";
 import { balanced, balancersServe, underLoad, watched, writeWeb } from "../e2e/support/web";
@@ -59,15 +58,6 @@ function changeSite(changes: Partial<typeof declared>): void {
             site.zookeeper["allowEven"] = true;
         }
     });
-}
-
-/** Kills the engine once it has printed all of these. */
-async function interruptUp(...patterns: RegExp[]): Promise<void> {
-    const running = startUp();
-    for (const pattern of patterns) await running.says(pattern);
-    const [plugin = 0] = processesLike(new RegExp(`${copyDir()}/bin/plugin/plugin\\.js`));
-    process.kill(parentOf(plugin) ?? 0, "SIGKILL");
-    await running.ended;
 }
 
 /** The invocation ids of all services except ZooKeeper. */
@@ -226,18 +216,7 @@ test("the everyday verbs speak TLS with masters and agents", async () => {
     await expectEverydayVerbs("/e2e/web", "e2e-tick");
 });
 
-test("new certificates: masters and agents restart in place, the leader last, and ZooKeeper keeps running", async () => {
-    const listSerials = async () => [...(await serials()), ...(await mesosSerials())];
-    const before = await listSerials();
-    changeSite({ days: 20 });
-    expect(await preview()).toMatch(/a new key and certificate: 29 days are left of a lifetime of 20 days/);
-    await changeCertificates();
-    const after = await listSerials();
-    expect(after.filter((one) => before.includes(one))).toEqual([]);
-    expect(after).toHaveLength(QUORUM.length + places.length);
-});
-
-test("a member that has not reloaded its certificate is named, and is the only one that the next run restarts", async () => {
+test("new certificates: a member that has not reloaded its own is named, and is the only one that the next run restarts", async () => {
     const first = await leader();
     const [deaf = ""] = QUORUM.filter((host) => host !== first);
     const cfg = "/etc/zookeeper/conf/zoo.cfg";
@@ -249,13 +228,17 @@ test("a member that has not reloaded its certificate is named, and is the only o
     await eventually(`ZooKeeper on ${deaf} serves`, () => zookeeperMode(deaf), { timeoutSec: 60 });
     await on(deaf, `mv /tmp/zoo.cfg ${cfg}`);
     const lives = await members();
-    changeSite({ days: 15 });
+    const listSerials = async () => [...(await serials()), ...(await mesosSerials())];
+    const former = await listSerials();
+    changeSite({ days: 20 });
+    expect(await preview()).toMatch(/a new key and certificate: 29 days are left of a lifetime of 20 days/);
     expect(await failingUp()).toContain(`${deaf}: health: zookeeper.service has not read its new certificate`);
     expect(await members()).toEqual(lives);
     const history = await inPlace(() => up());
     expect(history.fewestServing("zookeeper")).toBeGreaterThanOrEqual(QUORUM.length - 1);
     const after = await members();
     expect(QUORUM.filter((_, index) => after[index] !== lives[index])).toEqual([deaf]);
+    expect((await listSerials()).filter((serial) => former.includes(serial))).toEqual([]);
 });
 
 test("another authority in three runs; members that restart between them are trusted", async () => {

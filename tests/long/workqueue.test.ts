@@ -5,8 +5,8 @@
 import { addressOf, AGENTS, invocations, lab, on, powerOn, QUORUM, tryOn } from "../e2e/support/hosts";
 import { expectOnlyDeclaredPorts, listeningPorts } from "../e2e/support/ports";
 import { healthy } from "../e2e/support/site";
-import { allSecrets } from "../e2e/support/secrets";
-import { declare, preview, up } from "../e2e/support/stack";
+import { allSecrets, listChangedSecrets } from "../e2e/support/secrets";
+import { declare, preview, type Site, up } from "../e2e/support/stack";
 import { eventually } from "../e2e/support/steps";
 import { mustVerb, tryVerb } from "../e2e/support/verbs";
 import {
@@ -19,6 +19,7 @@ import {
     leader,
     MANAGERS,
     placeSources,
+    SEED,
     workersOf,
     workerTasks,
     working,
@@ -26,12 +27,22 @@ import {
 
 beforeAll(placeSources);
 
+const PASSWORD = "campaign-production-e2e-password";
+const generations: Record<string, number> = {};
 let jobs = 0;
+
+function declareWork(count: number, workers?: number, change?: (site: Site) => void): void {
+    declare((site) => {
+        addWork(site, count, workers);
+        site["secrets"] = { generations };
+        change?.(site);
+    });
+}
 
 /** Adds jobs to the production: those that are done stay. */
 async function add(more: number, workers?: number): Promise<void> {
     jobs += more;
-    declare((site) => addWork(site, jobs, workers));
+    declareWork(jobs, workers);
     await up();
 }
 
@@ -86,8 +97,7 @@ test("a job of one campaign can neither read another's credential nor take its t
         },
     };
     const start = async (count: number, ...names: (keyof typeof productions)[]): Promise<void> => {
-        declare((site) => {
-            addWork(site, jobs, 9);
+        declareWork(jobs, 9, (site) => {
             const workloads = site["workloads"] as { productions: object };
             Object.assign(workloads.productions, Object.fromEntries(names.map((name) => [name, productions[name]])));
         });
@@ -128,9 +138,42 @@ test("a job of one campaign can neither read another's credential nor take its t
     expect(await readResults("robot")).toBe(owner.repeat(4));
 });
 
+test("a campaign's password is renewed: the workers of a running production change over, and no result is lost", async () => {
+    const [count, gate] = [30, "/srv/e2e-go-on"];
+    // The last jobs wait, so that the production outlasts an `up` on any machine.
+    const holdLastJobs = (site: Site): void => {
+        const { e2e } = (site["workloads"] as { productions: { e2e: { command: string } } }).productions;
+        e2e.command = `until test {seed} -lt ${SEED + count - 10} -o -e ${gate}; do sleep 1; done; ${e2e.command}`;
+    };
+    declareWork(count, 5, holdLastJobs);
+    await up();
+    await working(4);
+    const [former, before, lives] = [await allSecrets(), await workerTasks(), await invocations()];
+    const done = await eventually("a job is done", async () => (await campaign("production"))?.tasks.done || undefined);
+
+    generations[PASSWORD] = 2;
+    declareWork(count, 5, holdLastJobs);
+    expect(await preview()).toContain(`${PASSWORD}: regenerated; the campaign restarts`);
+    await up();
+    expect(listChangedSecrets(former, await allSecrets())).toEqual([PASSWORD]);
+    const after = await campaign("production");
+    expect(after?.state).toBe("running");
+    expect(after?.tasks.done).toBeGreaterThanOrEqual(done);
+    await eventually("workers with the new password have taken over", async () => {
+        const now = await workerTasks();
+        return (now.length >= 4 && !now.some((task) => before.includes(task))) || undefined;
+    });
+    // No host is to blame for it.
+    expect((await leader())?.report).toMatchObject({ avoided: [], troubles: [] });
+    await Promise.all(AGENTS.map((host) => on(host, `touch ${gate}`)));
+    await finished("production", 180);
+    await everyResultOnce(count);
+    expect(await invocations()).toEqual(lives);
+    await up("--refresh", "--expect-no-changes");
+});
+
 test("a host on which all jobs fail is named, and costs none of them", async () => {
-    declare((site) => {
-        addWork(site, 60, 8);
+    declareWork(60, 8, (site) => {
         const { productions } = site["workloads"] as { productions: { e2e: { command: string } } };
         productions.e2e.command = `[ $(hostname) != ${AGENTS[0]} ] || exit 127; ${productions.e2e.command}`;
     });
@@ -163,14 +206,10 @@ test("the leading framework is killed: another leads under the same id, and no w
     const before = await working(5);
     const running = await workerTasks();
     await on(before.host, "systemctl kill -s KILL mesos-workqueue");
-    const after = await eventually(
-        "another instance leads",
-        async () => {
-            const now = await leader();
-            return now !== undefined && now.host !== before.host && now.report.master !== undefined ? now : undefined;
-        },
-        { timeoutSec: 60, everyMs: 200 },
-    );
+    const after = await eventually("another instance leads", async () => {
+        const now = await leader();
+        return now !== undefined && now.host !== before.host && now.report.master !== undefined ? now : undefined;
+    });
     expect(after.report.frameworkId).toBe(before.report.frameworkId);
     expect(await workerTasks()).toEqual(expect.arrayContaining(running));
     await eventually("it knows them all", async () =>
@@ -250,8 +289,7 @@ test("a worker that hangs does not outlive its manager", async () => {
 });
 
 test("a job that exceeds its memory fails after its retries, and the page names the cause", async () => {
-    declare((site) => {
-        addWork(site, 2);
+    declareWork(2, 5, (site) => {
         const { productions } = site["workloads"] as { productions: { e2e: object } };
         const greedy = "python3 -c 'x = bytes(range(256)) * 1600000'";
         Object.assign(productions.e2e, { retries: 1, command: `[ {job} = 2 ] || ${greedy}; echo {seed} >{output}` });

@@ -9,7 +9,7 @@ import { eventually, tell } from "../e2e/support/steps";
 import { removeDefinitions, write } from "../e2e/support/work";
 import { emptyProjects, holdings, openstack } from "../openstack/support/cloud";
 import { openSession, type Session } from "../openstack/support/mishaps";
-import { addressOf, healthy, on } from "../openstack/support/site";
+import { addressOf, AGENTS, healthy, on } from "../openstack/support/site";
 import { hybrid, HYBRID, newKey } from "../openstack/support/stack";
 
 const STORE = "hy2";
@@ -23,16 +23,20 @@ let survivorId: string | undefined;
 const enableFirstProject = (enabled: boolean): Promise<unknown> =>
     admin.askKeystone("PATCH", `/projects/${first.projectId}`, { project: { enabled } });
 
+const findSurvivorId = async (): Promise<string | undefined> => (await healthy(AGENTS, 90, ["os1"])).agents["hy1"];
+
 function declareIn(cloud: string): void {
     hybrid.declare((site) => {
         const { hosts, pools } = site;
         site.openstack["projects"] = { one: { cloud } };
         Object.assign(site, {
             hosts: {
-                "os[1-3]": hosts["os[1-3]"],
+                os1: { ...hosts["os[1-3]"], zone: "az1" },
                 "hy[1-2]": hosts["hy[1-2]"],
                 vm1: { kind: "openstack", flavor: "m1.small", zone: "az1", setup: [installPostgres] },
             },
+            zookeeper: { ...site.zookeeper, members: { os1: 1 } },
+            masters: { ...site.masters, members: ["os1"] },
             pools: { virtual: { ...pools["virtual"], hosts: ["vm1"] }, metal: { ...pools["metal"], hosts: ["hy1"] } },
             frameworks: { marathon: { roles: ["services"], users: ["nobody", "root", "postgres"] } },
             marathon: { members: ["os1"], ...schedulerSource("marathon") },
@@ -67,7 +71,7 @@ test("the site is deployed and backed up", async () => {
     await hybrid.init();
     await hybrid.setSecret("backup-key", readFileSync(join(HYBRID, "id_ed25519"), "utf8"));
     await hybrid.up();
-    survivorId = (await healthy()).agents["hy1"];
+    survivorId = await findSurvivorId();
     await on("vm1", CREATE_ROWS);
     expect(await hybrid.rescue("backup")).toMatch(/data db on vm1: .*snapshot/);
 });
@@ -80,14 +84,12 @@ test("with the project disabled, its machines off and the state gone, one comman
     await enableFirstProject(false);
     await hybrid.forget();
     declareIn("lab-two");
-    expect(await hybrid.rescue("restore", "-i", key(), "--check")).toMatch(
-        /lost: os1, os2, os3, vm1[^]*the site leaves it/,
-    );
+    expect(await hybrid.rescue("restore", "-i", key(), "--check")).toMatch(/lost: os1, vm1[^]*the site leaves it/);
     tell(await hybrid.rescue("restore", "-i", key()));
     await hybrid.up("--refresh", "--expect-no-changes");
     // The tests find addresses by listing both projects.
     await enableFirstProject(true);
     await openstack("empty", "lab-one");
-    expect((await healthy()).agents["hy1"]).toBe(survivorId);
+    expect(await findSurvivorId()).toBe(survivorId);
     expect(await on("vm1", COUNT_ROWS)).toBe("1000\n");
 });

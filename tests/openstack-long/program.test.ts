@@ -79,6 +79,14 @@ test("one up builds the site, and the hosts' outputs are those of the cloud", as
     await up("--refresh", "--expect-no-changes");
 });
 
+test("the everyday verbs work without a stack file", async () => {
+    const status = await mesos("status");
+    expect(status).toMatch(/^app +\/store +ok /m);
+    expect(status).not.toContain("not declared");
+    expect(await mesos("tasks", "/store")).toMatch(/\/store +vm1 +running/);
+    expect(await mesos("why", "/store")).toContain("/store");
+});
+
 test("restore brings back masters, a port and the state, with a volume's data and an app that is newer than the backup", async () => {
     await mesos("backup");
     await mesos("config", "set", "later", "true");

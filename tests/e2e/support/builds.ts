@@ -122,6 +122,12 @@ export async function storeStatus(): Promise<StoreStatus | undefined> {
     }
 }
 
+export const awaitMirror = (): Promise<true> =>
+    eventually(
+        "the mirror has everything",
+        async () => (await storeStatus())?.mirror.every(({ freshAt }) => freshAt !== undefined) || undefined,
+    );
+
 export const logOf = async ({ run }: RunRecord, name: string): Promise<string> =>
     (await ask(`${PAGE}/results/${run}/log/${name}`)).text;
 
@@ -138,7 +144,7 @@ export const runOf = (
             (await storeStatus())?.runs.find(
                 (run) => run.build === `${name}.here` && !before.includes(run.run) && isSuch(run),
             ),
-        { timeoutSec, everyMs: 500 },
+        { timeoutSec },
     );
 
 export const isOver = ({ state }: RunRecord): boolean => state !== "running";

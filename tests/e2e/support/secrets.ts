@@ -38,3 +38,11 @@ export function secretsIn(text: string, secrets: Readonly<Record<string, string>
         .filter(([, secret]) => [secret, ...base64Forms(secret)].some((form) => text.includes(form)))
         .map(([name]) => name);
 }
+
+export const listChangedSecrets = (
+    before: Readonly<Record<string, string>>,
+    now: Readonly<Record<string, string>>,
+): string[] =>
+    Object.keys(now)
+        .filter((name) => now[name] !== before[name])
+        .sort();

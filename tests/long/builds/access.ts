@@ -1,13 +1,13 @@
 /** Who gets in, on a site whose builds ran as `nobody` and then get users of their own. */
-import { OPEN_ACL } from "../../clients/zookeeper/acl";
-import { ERROR_CODE } from "../../clients/zookeeper/errors";
-import { addBuilds, built, placeUpstream, STORE, storeStatus } from "../e2e/support/builds";
-import { openSession } from "../e2e/support/endpoints";
-import { addressOf, AGENTS, on, QUORUM, tryOn } from "../e2e/support/hosts";
-import { succeeds } from "../e2e/support/rescue";
-import { allSecrets } from "../e2e/support/secrets";
-import { declare, preview, type Site, up } from "../e2e/support/stack";
-import { eventually } from "../e2e/support/steps";
+import { OPEN_ACL } from "../../../clients/zookeeper/acl";
+import { ERROR_CODE } from "../../../clients/zookeeper/errors";
+import { addBuilds, awaitMirror, built, STORE } from "../../e2e/support/builds";
+import { openSession } from "../../e2e/support/endpoints";
+import { addressOf, AGENTS, on, QUORUM, tryOn } from "../../e2e/support/hosts";
+import { succeeds } from "../../e2e/support/rescue";
+import { allSecrets } from "../../e2e/support/secrets";
+import { declare, preview, type Site, up } from "../../e2e/support/stack";
+import { eventually } from "../../e2e/support/steps";
 
 const [BUILDER, OTHER_BUILDER] = AGENTS;
 const SERVER = QUORUM[2];
@@ -21,12 +21,8 @@ const mayRun = async (host: string, user: string, command: string): Promise<bool
     (await tryOn(host, `cd / && runuser -u ${user} -- ${command}`)).code === 0;
 const reaches = (host: string, user: string, address = addressOf(SERVER)): Promise<boolean> =>
     mayRun(host, user, `curl -fsm 10 http://${address}:9180/ping`);
-const mirrorIsFresh = (): Promise<true> =>
-    eventually("the mirror has everything", async () =>
-        (await storeStatus())?.mirror.every(({ freshAt }) => freshAt !== undefined) === true ? true : undefined,
-    );
 
-function separate(site: Site): void {
+export function separateUsers(site: Site): void {
     addBuilds(site);
     Object.assign(site, {
         taskUsers: "separate",
@@ -40,93 +36,92 @@ function separate(site: Site): void {
     Object.assign(builds.mirror.sources, { closed: PRIVATE_URL });
 }
 
-beforeAll(async () => {
-    await placeUpstream();
-    await on(
-        STORE,
-        "systemd-run -q --collect --unit e2e-upstream python3 -m http.server -b 127.0.0.1 -d /srv/e2e-upstream 8790",
+export function testAccess(): void {
+    beforeAll(async () => {
+        await on(
+            STORE,
+            "systemd-run -q --collect --unit e2e-upstream python3 -m http.server -b 127.0.0.1 -d /srv/e2e-upstream 8790",
+        );
+    });
+
+    test("without any setting, agents cannot reach Metronome", async () => {
+        expect(await reaches(BUILDER, "root")).toBe(false);
+        expect(await reaches(QUORUM[0], "nobody")).toBe(true);
+    });
+
+    test("with users of their own, store and builds keep their data, and other tasks cannot touch it", async () => {
+        declare(separateUsers);
+        await up();
+        await on(STORE, "chown -R mesos-store /srv/e2e-upstream");
+        await awaitMirror();
+        const { state, packages, host } = await built("good");
+        expect([state, ...packages.map(({ reused }) => reused)]).toEqual(["published", true, true, true]);
+        for (const [where, owner, command] of [
+            [host, "mesos-build", "test -r /etc/mesos-builds/password"],
+            [host, "mesos-build", "test -r /var/lib/mesos-builds/closed/HEAD"],
+            [STORE, "mesos-store", "test -r /etc/mesos-builds/logins"],
+            [STORE, "mesos-store", "test -r /srv/builds/mirror/closed/HEAD"],
+            [STORE, "mesos-store", "test -w /srv/builds/store/TARS"],
+        ] as const)
+            expect([command, await mayRun(where, owner, command), await mayRun(where, "nobody", command)]).toEqual([
+                command,
+                true,
+                false,
+            ]);
+    });
+
+    test("other tasks can read only the public sources of the mirror", async () => {
+        expect(await mayRun(BUILDER, "nobody", `git ls-remote git://${addressOf(STORE)}/greeting`)).toBe(true);
+        expect(await mayRun(BUILDER, "nobody", `git ls-remote git://${addressOf(STORE)}/closed`)).toBe(false);
+    });
+
+    test("Metronome admits the store, its members and declared users, but no other task on their hosts", async () => {
+        for (const [host, user, isAdmitted] of [
+            [STORE, "mesos-store", true],
+            [STORE, "daemon", true],
+            [STORE, "nobody", false],
+            [OTHER_BUILDER, "metronome", true],
+            [OTHER_BUILDER, "mesos-build", false],
+            [QUORUM[0], "root", false],
+        ] as const)
+            expect([host, user, await reaches(host, user)]).toEqual([host, user, isAdmitted]);
+        expect(await reaches(OTHER_BUILDER, "root", "127.0.0.1")).toBe(true);
+        expect(await reaches(OTHER_BUILDER, "nobody", "127.0.0.1")).toBe(false);
+    });
+
+    test.each(["start", "reload", "restart", "stop"])(
+        "the rules are back after a %s of the system's own firewall",
+        async (verb) => {
+            await on(STORE, `systemctl ${verb} nftables`);
+            await eventually("tasks are refused", async () => ((await reaches(STORE, "nobody")) ? undefined : true), {
+                timeoutSec: 15,
+            });
+            expect(await reaches(STORE, "mesos-store")).toBe(true);
+        },
     );
-});
 
-test("without any setting, builds work and agents cannot reach Metronome", async () => {
-    declare(addBuilds);
-    await up();
-    await mirrorIsFresh();
-    expect((await built("good")).state).toBe("published");
-    expect(await reaches(BUILDER, "root")).toBe(false);
-    expect(await reaches(QUORUM[0], "nobody")).toBe(true);
-});
+    test("ZooKeeper's root follows a renewed password, and a restore takes it back", async () => {
+        const session = await openSession();
+        try {
+            await expect(session.setAcl("/", OPEN_ACL)).rejects.toMatchObject({ code: ERROR_CODE.noAuth });
+            await session.authenticate("mesos", (await allSecrets())["zookeeper-digest"] ?? "");
+            await session.setAcl("/", [{ scheme: "world", id: "anyone", perms: 1 }]);
+        } finally {
+            await session.close();
+        }
+        await Promise.all(QUORUM.map((host) => on(host, "systemctl stop zookeeper")));
+        expect(await succeeds("restore")).toMatch(/given to the current passwords: \/(?!\w)/);
+        expect(await preview("--refresh")).toMatch(UNCHANGED);
+    });
+}
 
-test("with users of their own, store and builds keep their data, and other tasks cannot touch it", async () => {
-    declare(separate);
-    await up();
-    await on(STORE, "chown -R mesos-store /srv/e2e-upstream");
-    await mirrorIsFresh();
-    const { state, packages, host } = await built("good");
-    expect([state, ...packages.map(({ reused }) => reused)]).toEqual(["published", true, true, true]);
-    for (const [where, owner, command] of [
-        [host, "mesos-build", "test -r /etc/mesos-builds/password"],
-        [host, "mesos-build", "test -r /var/lib/mesos-builds/closed/HEAD"],
-        [STORE, "mesos-store", "test -r /etc/mesos-builds/logins"],
-        [STORE, "mesos-store", "test -r /srv/builds/mirror/closed/HEAD"],
-        [STORE, "mesos-store", "test -w /srv/builds/store/TARS"],
-    ] as const)
-        expect([command, await mayRun(where, owner, command), await mayRun(where, "nobody", command)]).toEqual([
-            command,
-            true,
-            false,
-        ]);
-});
-
-test("other tasks can read only the public sources of the mirror", async () => {
-    expect(await mayRun(BUILDER, "nobody", `git ls-remote git://${addressOf(STORE)}/greeting`)).toBe(true);
-    expect(await mayRun(BUILDER, "nobody", `git ls-remote git://${addressOf(STORE)}/closed`)).toBe(false);
-});
-
-test("Metronome admits the store, its members and declared users, but no other task on their hosts", async () => {
-    for (const [host, user, isAdmitted] of [
-        [STORE, "mesos-store", true],
-        [STORE, "daemon", true],
-        [STORE, "nobody", false],
-        [OTHER_BUILDER, "metronome", true],
-        [OTHER_BUILDER, "mesos-build", false],
-        [QUORUM[0], "root", false],
-    ] as const)
-        expect([host, user, await reaches(host, user)]).toEqual([host, user, isAdmitted]);
-    expect(await reaches(OTHER_BUILDER, "root", "127.0.0.1")).toBe(true);
-    expect(await reaches(OTHER_BUILDER, "nobody", "127.0.0.1")).toBe(false);
-});
-
-test.each(["start", "reload", "restart", "stop"])(
-    "the rules are back after a %s of the system's own firewall",
-    async (verb) => {
-        await on(STORE, `systemctl ${verb} nftables`);
-        await eventually("tasks are refused", async () => ((await reaches(STORE, "nobody")) ? undefined : true), {
-            timeoutSec: 15,
-        });
-        expect(await reaches(STORE, "mesos-store")).toBe(true);
-    },
-);
-
-test("ZooKeeper's root follows a renewed password, and a restore takes it back", async () => {
-    const session = await openSession();
-    try {
-        await expect(session.setAcl("/", OPEN_ACL)).rejects.toMatchObject({ code: ERROR_CODE.noAuth });
-        await session.authenticate("mesos", (await allSecrets())["zookeeper-digest"] ?? "");
-        await session.setAcl("/", [{ scheme: "world", id: "anyone", perms: 1 }]);
-    } finally {
-        await session.close();
-    }
-    await Promise.all(QUORUM.map((host) => on(host, "systemctl stop zookeeper")));
-    expect(await succeeds("restore")).toMatch(/given to the current passwords: \/(?!\w)/);
-    expect(await preview("--refresh")).toMatch(UNCHANGED);
-});
-
-test("the rules and the frameworks' nodes are removed with Metronome and Marathon", async () => {
-    declare();
-    await up();
-    for (const host of [SERVER, STORE]) expect(await on(host, "nft list tables")).not.toContain("pulumi_mesos");
-    const session = await openSession();
-    const nodes = await session.getChildren("/").finally(() => session.close());
-    expect(nodes.sort()).toEqual(["mesos", "zookeeper"]);
-});
+export function testRemoval(): void {
+    test("the rules and the frameworks' nodes are removed with Metronome and Marathon", async () => {
+        declare();
+        await up();
+        for (const host of [SERVER, STORE]) expect(await on(host, "nft list tables")).not.toContain("pulumi_mesos");
+        const session = await openSession();
+        const nodes = await session.getChildren("/").finally(() => session.close());
+        expect(nodes.sort()).toEqual(["mesos", "zookeeper"]);
+    });
+}

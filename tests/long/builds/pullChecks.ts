@@ -1,15 +1,13 @@
 /** Checks of pull requests and release candidates on real Mesos, with the real aliBuild and a forge on this machine. */
-import { PullForge } from "../fakes/pullForge";
-import { addBuilds, buildNow, placeUpstream, published, STORE, storeStatus } from "../e2e/support/builds";
-import { addressOf, on } from "../e2e/support/hosts";
-import { declare, preview, pulumi, up } from "../e2e/support/stack";
-import { eventually } from "../e2e/support/steps";
+import { PullForge } from "../../fakes/pullForge";
+import { buildNow, published, STORE, storeStatus } from "../../e2e/support/builds";
+import { addressOf, on } from "../../e2e/support/hosts";
+import { declare, preview, pulumi, up } from "../../e2e/support/stack";
+import { eventually } from "../../e2e/support/steps";
+import { separateUsers } from "./access";
 
 const forge = new PullForge();
 const THIS_MACHINE = addressOf(STORE).replace(/\d+$/, "1");
-
-beforeAll(placeUpstream);
-afterAll(() => forge.stop());
 
 /** Commits a greeting on top of main, and points a ref to it. @returns the commit */
 async function push(ref: string, greeting: string): Promise<string> {
@@ -34,60 +32,63 @@ for path in /etc/mesos-builds/password /var/lib/mesos-builds; do if test -r $pat
 if grep slow "$INSTALLED/top/latest/share/top.txt"; then sleep 600; fi
 grep good "$INSTALLED/top/latest/share/top.txt"`;
 
-test("each open pull request gets its status with a link to its logs, and nothing is published", async () => {
-    const api = await forge.start(THIS_MACHINE);
-    declare((site) => {
-        addBuilds(site);
-        const greeting = {
-            ...{
-                source: "greeting",
-                forge: "github",
-                api,
-                repository: "site/app",
-                tokenSecret: "forge-token",
-                everySec: 2,
-            },
-            ...{
-                builders: ["here"],
-                size: "small",
-                recipes: { source: "alidist" },
-                packages: ["top"],
-                qa: { command: QA },
-            },
-        };
-        Object.assign(site, { taskUsers: "separate" });
-        Object.assign((site["workloads"] as { builds: object }).builds, { checks: { greeting } });
+export function testPullChecks(): void {
+    afterAll(() => forge.stop());
+
+    test("each open pull request gets its status with a link to its logs, and nothing is published", async () => {
+        const before = await published();
+        const api = await forge.start(THIS_MACHINE);
+        declare((site) => {
+            separateUsers(site);
+            const greeting = {
+                ...{
+                    source: "greeting",
+                    forge: "github",
+                    api,
+                    repository: "site/app",
+                    tokenSecret: "forge-token",
+                    everySec: 2,
+                },
+                ...{
+                    builders: ["here"],
+                    size: "small",
+                    recipes: { source: "alidist" },
+                    packages: ["top"],
+                    qa: { command: QA },
+                },
+            };
+            Object.assign((site["workloads"] as { builds: object }).builds, { checks: { greeting } });
+        });
+        await pulumi(["config", "set", "--secret", "forge-token", forge.token]);
+        expect(await up("--diff")).not.toContain(forge.token);
+        const [good, bad] = [await push("refs/pull/1/head", "good day"), await push("refs/pull/2/head", "go away")];
+        forge.pulls = [good, bad].map((commit, index) => ({ number: index + 1, commit, author: "member" }));
+        const status = await waitForStatus(good, /^Passed/);
+        expect(status).toMatchObject({ state: "success", context: "build/greeting/here" });
+        expect(await (await fetch(`${status["target_url"]}log/qa.log`)).text()).toBe("good day, twice\n");
+        expect(await waitForStatus(bad, /^QA has failed \(1\)/)).toMatchObject({ state: "failure" });
+        expect(await published()).toEqual(before);
+        expect(await preview()).toMatch(/Resources:\n\s+\d+ unchanged\n/);
     });
-    await pulumi(["config", "set", "--secret", "forge-token", forge.token]);
-    expect(await up("--diff")).not.toContain(forge.token);
-    await on(STORE, "chown -R mesos-store /srv/e2e-upstream");
-    const [good, bad] = [await push("refs/pull/1/head", "good day"), await push("refs/pull/2/head", "go away")];
-    forge.pulls = [good, bad].map((commit, index) => ({ number: index + 1, commit, author: "member" }));
-    const status = await waitForStatus(good, /^Passed/);
-    expect(status).toMatchObject({ state: "success", context: "build/greeting/here" });
-    expect(await (await fetch(`${status["target_url"]}log/qa.log`)).text()).toBe("good day, twice\n");
-    expect(await waitForStatus(bad, /^QA has failed \(1\)/)).toMatchObject({ state: "failure" });
-    expect(await published()).toEqual({ packages: [], unfinished: [] });
-    expect(await preview()).toMatch(/Resources:\n\s+\d+ unchanged\n/);
-});
 
-test("a push stops the running check", async () => {
-    const pull = { number: 3, commit: await push("refs/pull/3/head", "slow"), author: "member" };
-    forge.pulls = [pull];
-    const { run } = await eventually(
-        "the check is in QA",
-        async () => (await storeStatus())?.runs.find(({ state, stage }) => state === "running" && stage === "qa"),
-        { timeoutSec: 180 },
-    );
-    pull.commit = await push("refs/pull/3/head", "good and fast");
-    await waitForStatus(pull.commit, /^Passed/);
-    const status = await storeStatus();
-    expect([status?.runs.find((record) => record.run === run)?.state, status?.troubles]).toEqual(["cancelled", []]);
-});
+    test("a push stops the running check", async () => {
+        const pull = { number: 3, commit: await push("refs/pull/3/head", "slow"), author: "member" };
+        forge.pulls = [pull];
+        const { run } = await eventually(
+            "the check is in QA",
+            async () => (await storeStatus())?.runs.find(({ state, stage }) => state === "running" && stage === "qa"),
+            { timeoutSec: 180 },
+        );
+        pull.commit = await push("refs/pull/3/head", "good and fast");
+        await waitForStatus(pull.commit, /^Passed/);
+        const status = await storeStatus();
+        expect([status?.runs.find((record) => record.run === run)?.state, status?.troubles]).toEqual(["cancelled", []]);
+    });
 
-test("a release candidate is built from a tag that the recipes do not name", async () => {
-    await push("refs/tags/v1.2", "again: hello from the mirror");
-    const { code, stdout } = await buildNow("good", "--tag", "greeting=v1.2");
-    expect([code, stdout]).toEqual([0, expect.stringMatching(/^published, .*3 packages built/)]);
-    expect((await published()).packages).toContain("greeting-v1.2-1.slc9_x86-64.tar.gz");
-});
+    test("a release candidate is built from a tag that the recipes do not name", async () => {
+        await push("refs/tags/v1.2", "again: hello from the mirror");
+        const { code, stdout } = await buildNow("good", "--tag", "greeting=v1.2");
+        expect([code, stdout]).toEqual([0, expect.stringMatching(/^published, .*2 packages built/)]);
+        expect((await published()).packages).toContain("greeting-v1.2-1.slc9_x86-64.tar.gz");
+    });
+}

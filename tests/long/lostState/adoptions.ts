@@ -2,25 +2,16 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { agentIds, leadingMaster } from "../../e2e/support/endpoints";
+import { interruptUp } from "../../e2e/support/interrupt";
 import { copyDir } from "../../e2e/support/places";
-import { must, parentOf, processesLike } from "../../e2e/support/processes";
+import { must } from "../../e2e/support/processes";
 import { forgetStack, refused, succeeds } from "../../e2e/support/rescue";
 import { authorities, running, serial, upUnderLoad } from "../../e2e/support/secure";
 import { healthy } from "../../e2e/support/site";
-import { forgetOutputs, startUp, up } from "../../e2e/support/stack";
+import { up } from "../../e2e/support/stack";
 import { eventually } from "../../e2e/support/steps";
 import { leaderOf, marathonPassword, runningTasks, SERVERS } from "../../e2e/support/work";
 import { changeCommitted, changeSite, INSTANCES } from "./site";
-
-/** Starts an up and ends its engine as soon as it has said something, as a machine that fails would. */
-async function cutShort(...said: readonly RegExp[]): Promise<void> {
-    const run = startUp();
-    for (const pattern of said) await run.says(pattern);
-    const [plugin = 0] = processesLike(new RegExp(`${copyDir()}/bin/plugin/plugin\\.js`));
-    process.kill(parentOf(plugin) ?? 0, "SIGKILL");
-    await run.ended;
-    forgetOutputs();
-}
 
 async function tasksAgain(wanted: readonly string[]): Promise<void> {
     await eventually("Marathon knows its tasks", async () =>
@@ -56,14 +47,14 @@ export function testAdoptions(): void {
         const [tasks, ids] = [await runningTasks(), await agentIds()];
         expect(tasks).toHaveLength(INSTANCES);
         changeCommitted((site) => (site["secrets"] = { generation: 3 }));
-        await cutShort(/turn 3 of 3, the leader/);
+        await interruptUp(/turn 3 of 3, the leader/);
         await adoptHalf(tasks, ids);
     });
 
     test("lost when all masters have the new ones and refuse the agents, that have the former ones", async () => {
         const [tasks, ids] = [await runningTasks(), await agentIds()];
         changeCommitted((site) => (site["secrets"] = { generation: 4 }));
-        await cutShort(/turn 3 of 3, the leader/, /registry recovered[^\n]*, 0 agents active/);
+        await interruptUp(/turn 3 of 3, the leader/, /registry recovered[^\n]*, 0 agents active/);
         await adoptHalf(tasks, ids);
     });
 

@@ -44,15 +44,14 @@ export function shown(host: string, port: number, ...options: string[]): Promise
     return tryOn(from, `openssl s_client ${args} </dev/null 2>&1`).then(({ text }) => text);
 }
 
-export const serials = (): Promise<string[]> =>
-    Promise.all(
-        QUORUM.map((host) =>
-            on(
-                host,
-                `openssl s_client -connect ${addressOf(host)}:${ELECTION} </dev/null 2>/dev/null | openssl x509 -noout -serial -issuer`,
-            ),
-        ),
+/** The serial number and the issuer of the certificate that a port shows. */
+export const readSerial = (host: string, port: number): Promise<string> =>
+    on(
+        host,
+        `openssl s_client -connect ${addressOf(host)}:${port} </dev/null 2>/dev/null | openssl x509 -noout -serial -issuer`,
     );
+
+export const serials = (): Promise<string[]> => Promise.all(QUORUM.map((host) => readSerial(host, ELECTION)));
 
 export const issuers = async (): Promise<string[]> => [
     ...new Set((await serials()).map((text) => /Site CA \d/.exec(text)?.[0] ?? text)),

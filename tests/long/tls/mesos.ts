@@ -1,11 +1,12 @@
 /** What masters and agents speak, and whether their clients still work. */
 import { askBy, operatorCall, trustMesos } from "../../e2e/support/endpoints";
-import { addressOf, AGENTS, on, QUORUM } from "../../e2e/support/hosts";
+import { AGENTS, QUORUM } from "../../e2e/support/hosts";
 import { healthy } from "../../e2e/support/site";
 import { forgetOutputs, outputs } from "../../e2e/support/stack";
 import { eventually } from "../../e2e/support/steps";
 import { expectWatched } from "../../e2e/support/web";
 import { askMetronome } from "../../e2e/support/work";
+import { readSerial } from "./ensemble";
 
 const MASTER_PORT = 5050;
 const AGENT_PORT = 5051;
@@ -35,15 +36,7 @@ export async function spoken(ca: string): Promise<string[]> {
 }
 
 /** Serial numbers of all certificates that masters and agents show. */
-export const mesosSerials = (): Promise<string[]> =>
-    Promise.all(
-        places.map(([host, port]) =>
-            on(
-                host,
-                `openssl s_client -connect ${addressOf(host)}:${port} </dev/null 2>/dev/null | openssl x509 -noout -serial -issuer`,
-            ),
-        ),
-    );
+export const mesosSerials = (): Promise<string[]> => Promise.all(places.map(([host, port]) => readSerial(host, port)));
 
 /** Frameworks that are connected, by name. */
 async function connected(): Promise<string[]> {
