@@ -4,19 +4,18 @@ import { objectsIn } from "../../common/json";
 import type { Accepted } from "./changes";
 import type { DefinitionKind, MarathonClient } from "./client";
 import { CrashLoop } from "./crashLoop";
+import { Deadline, type DeadlineTarget } from "./deadline";
 import { countOld, explainDelay, explainExits, formatProgress, isNewestServing } from "./progress";
 import { type ServingTarget, type ServingVerdict, ServingWatch } from "./servingWatch";
 import { Stall } from "./stall";
 import type { AppStatus } from "./status";
 
-export interface DeploymentTarget {
+export interface DeploymentTarget extends DeadlineTarget {
     readonly kind: DefinitionKind;
     readonly id: string;
     readonly accepted: Accepted;
-    readonly timeoutSec: number;
     /** An update is late once its tasks have kept failing for this long, with none healthy. @default - only after `timeoutSec` */
     readonly crashLoopSec?: number;
-    readonly log: (line: string) => void;
     /** Returns the fields in which the live definition differs from the one that was sent. */
     readonly findDifferences: (status: AppStatus) => readonly string[];
     /** The load balancers that must serve it. @default - Marathon's word counts */
@@ -54,6 +53,8 @@ export function isHealthy({ instances, running, healthy, unhealthy, deployments 
 const PROBATION_POLLS = 2;
 /** Polling intervals between two looks at an update without progress. */
 const STALL_POLLS = 5;
+/** Polling intervals between two looks at the masters. */
+const MASTER_POLLS = 20;
 const STALLED = "Marathon starts no further instance, as happens when a new one is lost with its agent";
 
 /** Marathon ends a deployment as soon as tasks without a health check have started, even if they exit at once. */
@@ -156,7 +157,7 @@ export class DeploymentWatch {
     private async followTarget(target: DeploymentTarget): Promise<Outcome> {
         const { kind, id, accepted, timeoutSec, crashLoopSec = Infinity } = target;
         const crashLoop = new CrashLoop(id, target.log);
-        const deadline = Date.now() + timeoutSec * 1000;
+        const deadline = new Deadline(target, MASTER_POLLS * this.pollMs);
         const stall = new Stall(this.client, target, STALL_POLLS * this.pollMs);
         let lastProgress = "";
         let lastReadAt = 0;
@@ -168,7 +169,7 @@ export class DeploymentWatch {
         const serving = target.balancers && new ServingWatch(target.balancers, this.pollMs);
         for (;;) {
             const isDeploying = await this.isRunning(accepted.deploymentId);
-            const isLate = Date.now() > deadline;
+            const isLate = deadline.hasPassed;
             if (!isDeploying || isLate || Date.now() - lastReadAt > PROGRESS_MS) {
                 const status = await this.client.getStatus(kind, id);
                 lastReadAt = Date.now();
@@ -178,6 +179,7 @@ export class DeploymentWatch {
                 if (progress !== lastProgress) stall.noteProgress();
                 lastProgress = progress;
                 if (status !== undefined) crashLoop.observe(status);
+                if (status !== undefined) await deadline.observe(status);
                 if (crashLoop.hasLasted(crashLoopSec))
                     return {
                         kind: "late",
@@ -212,7 +214,12 @@ export class DeploymentWatch {
                         !probation.hasFailed &&
                         countOld(detailed) > 0 &&
                         isNewestServing(detailed);
-                    return { kind: "late", reason, isServing, failedTask: lastFailure?.taskId };
+                    return {
+                        kind: "late",
+                        reason: reason + deadline.cause,
+                        isServing,
+                        failedTask: lastFailure?.taskId,
+                    };
                 }
             }
             endWaitIfCancelled(`Marathon goes on deploying ${id}, and nothing rolls it back if that fails`);

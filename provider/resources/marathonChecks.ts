@@ -6,6 +6,9 @@ import { HttpMesosClient } from "../../clients/mesos/client";
 import { type MesosTask, parseTaskListing, type TaskListing } from "../../clients/mesos/tasks";
 import type { MastersInputs } from "./mesosOperator";
 
+export const openMasters = ({ masters, operator, connection: route = {}, tls }: MastersInputs): HttpMesosClient =>
+    new HttpMesosClient(masters, operator, { route, tls });
+
 /**
  * @param waitedSec how long its deployment has had
  * @param listSuspects the ids of the agents to ask on a large site. @default - the master lists all tasks
@@ -17,8 +20,8 @@ export async function explainChecks(
     waitedSec: number,
     listSuspects?: () => Promise<string[]>,
 ): Promise<string> {
-    const { masters, operator, connection: route = {}, tls } = inputs;
-    const client = new HttpMesosClient(masters, operator, { route, tls });
+    const { operator, connection: route = {}, tls } = inputs;
+    const client = openMasters(inputs);
     const connectAgent = (agent: ListedAgent): AgentClient =>
         new AgentClient({ ...agent, host: agent.hostname }, operator, { route, tls });
     const readTasks = async (): Promise<TaskListing> => {

@@ -27,9 +27,9 @@ import { formatCommand } from "../../common/commandText";
 import { UserError } from "../../common/errors";
 import { asObject, asString, type JsonObject, omitKeys } from "../../common/json";
 import type { Properties } from "../wire";
-import { explainChecks } from "./marathonChecks";
+import { explainChecks, openMasters } from "./marathonChecks";
 import type { MarathonConnection } from "./marathonServer";
-import type { MastersInputs } from "./mesosOperator";
+import { listAwaitedAgents, type MastersInputs } from "./mesosOperator";
 
 /** Output with the ids of unfinished deployments. The engine does not show properties that begin like this. */
 const DEPLOYMENTS = "__deployments";
@@ -60,7 +60,7 @@ export interface DeployerOptions {
     readonly log: (line: string) => void;
     /** The normal form of a definition that the server has returned. */
     readonly normalize: (definition: JsonObject) => App;
-    /** Where failed health checks are looked up. @default - nowhere */
+    /** Where failed health checks and lost agents are looked up. @default - nowhere */
     readonly mesos?: MastersInputs;
     /** @default - no load balancer is asked */
     readonly balancers?: ServingTarget | undefined;
@@ -130,6 +130,7 @@ export class MarathonDeployer {
             crashLoopSec,
             log,
             balancers,
+            listAwaitedAgents: mesos && (() => listAwaitedAgents(openMasters(mesos))),
             findDifferences: (status) => {
                 const live = normalize(status.definition);
                 return classifyChange(live, keepAssignedPorts(definition, live)).causes;

@@ -8,6 +8,7 @@ import {
     isObject,
     type JsonObject,
     asObject,
+    asString,
     objectsIn,
     omitKeys,
     omitUndefined,
@@ -92,6 +93,12 @@ const checkGuarantees = (limits: unknown, guarantees: unknown): CheckFailure[] =
         );
     });
 
+/** Names of the agents that a new leader knows only from its registry. */
+export async function listAwaitedAgents(masters: OperatorApi): Promise<string[]> {
+    const answer = await masters.callOperatorApi("GET_AGENTS", {});
+    return objectsIn(asObject(answer["get_agents"])["recovered_agents"]).map(({ hostname }) => asString(hostname));
+}
+
 /** `{ cpus: { value: 8 } }` → `{ cpus: 8 }` */
 const unwrapAmounts = (value: unknown): JsonObject =>
     Object.fromEntries(Object.entries(asObject(value)).map(([name, amount]) => [name, asObject(amount)["value"] ?? 0]));
@@ -116,10 +123,8 @@ export function mesosQuotaType({ connectMasters }: OperatorDependencies): Resour
     }
 
     /** A new leader compares guarantees with the agents that have registered with it (src/master/quota_handler.cpp of Mesos). */
-    async function isMissingAgents(properties: Properties): Promise<boolean> {
-        const answer = await connectMasters(mastersOf(properties)).callOperatorApi("GET_AGENTS", {});
-        return objectsIn(asObject(answer["get_agents"])["recovered_agents"]).length > 0;
-    }
+    const isMissingAgents = async (properties: Properties): Promise<boolean> =>
+        (await listAwaitedAgents(connectMasters(mastersOf(properties)))).length > 0;
 
     async function applyQuota(properties: Properties): Promise<void> {
         const { role, limits, guarantees } = properties;
