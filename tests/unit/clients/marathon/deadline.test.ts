@@ -9,7 +9,8 @@ const MARATHON_SEC = 50;
 beforeEach(() => void jest.useFakeTimers());
 afterEach(() => void jest.useRealTimers());
 
-async function deploy({ givenUpSec = Infinity, endsSec = givenUpSec + MARATHON_SEC, healthy = 2, hasMasters = true }) {
+async function deploy(site: { givenUpSec?: number; endsSec?: number; healthy?: number; hasMasters?: boolean }) {
+    const { givenUpSec = Infinity, endsSec = givenUpSec + MARATHON_SEC, healthy = 2, hasMasters = true } = site;
     const start = Date.now();
     const readSec = () => (Date.now() - start) / 1000;
     const listDeployments = () => (readSec() < endsSec ? ["d"] : []);
@@ -55,7 +56,8 @@ test.each([500, 560, 590, 610, 650, 1100])("succeeds if Mesos gives the agent up
 
 test("fails after twice its time limit if Mesos never does, names the agent, and is not to be rolled back", async () => {
     const { outcome, sec } = await deploy({});
-    expect(outcome).toMatchObject({ kind: "late", isServing: true, reason: expect.stringContaining("waits for w3") });
+    expect(outcome).toMatchObject({ kind: "late", isServing: true });
+    expect(outcome).toHaveProperty("reason", expect.stringContaining("waits for w3"));
     expect(sec).toBeCloseTo(2 * TIMEOUT_SEC, -1);
 });
 
