@@ -40,10 +40,12 @@ function describeUnhealthy(unhealthy: number, causes: readonly string[]): string
 }
 
 /** Instances that Marathon has neither started nor queued: it waits for other instances, or for its own next step. */
-const describeStandstill = (running: number, old: number): string =>
-    running === 0 && old > 0
+function describeStandstill(running: number, old: number, { deployments }: AppStatus): string {
+    if (old > 0 && deployments.length === 0) return "its deployment has ended early, as it does when it is cancelled";
+    return running === 0 && old > 0
         ? "Marathon has not started a new instance: `upgradeStrategy` may leave no room for one"
         : "no instance has failed or waits for an agent";
+}
 
 /** Marathon 1.11 can apply the answer of a reconciliation after a newer update. It does not check the health of such a task. */
 function describeSetBack({ definition }: AppStatus): string[] {
@@ -89,7 +91,7 @@ export async function explainDelay(
         reasons.push(`${queue.waiting} wait for an agent: ${causes}`);
     }
     reasons.push(...describeSetBack(status), ...describeFailure(lastFailure));
-    if (reasons.length === 0) reasons.push(describeStandstill(running, old));
+    if (reasons.length === 0) reasons.push(describeStandstill(running, old, status));
     if (old > 0) reasons.push(describeOld(old));
     const subject = `${old > 0 ? "new " : ""}instance${instances === 1 ? " is" : "s are"}`;
     return [`${healthy} of ${instances} ${subject} healthy after ${waitedSec} s`, ...reasons].join("; ");

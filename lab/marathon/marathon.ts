@@ -327,7 +327,8 @@ export class Marathon extends Instances {
             case "StartApplication":
                 return true;
             case "StopApplication":
-                return instances.length === 0;
+                // The former leader may have ended before it removed the definition.
+                return spec !== undefined || instances.length === 0;
             case "ScaleApplication":
                 return spec === undefined || isScaled(spec, instances);
             case "RestartApplication":

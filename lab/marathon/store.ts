@@ -40,6 +40,9 @@ export interface Layout {
     decodeDocuments(root: string, tree: NodeTree): Iterable<readonly [string, unknown]>;
 }
 
+/** The order of the real Marathon (GroupManagerImpl): the next leader never finds a new definition without its deployment. */
+const WRITTEN_FIRST = ["deployment:", "spec:"];
+
 /** Of several quick changes of a document only the last is written. */
 export class ZooKeeperStore implements Store {
     private readonly waiting = new Map<string, NodeTree>();
@@ -100,7 +103,10 @@ export class ZooKeeperStore implements Store {
         while (this.waiting.size > 0) {
             const batch = [...this.waiting];
             this.waiting.clear();
-            await Promise.all(batch.map(([name, nodes]) => this.writeOne(name, nodes)));
+            for (const kind of [...WRITTEN_FIRST, undefined]) {
+                const due = batch.filter(([name]) => WRITTEN_FIRST.find((first) => name.startsWith(first)) === kind);
+                await Promise.all(due.map(([name, nodes]) => this.writeOne(name, nodes)));
+            }
         }
     }
 

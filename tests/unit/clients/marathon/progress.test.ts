@@ -53,6 +53,11 @@ test.each<[string, JsonObject, string]>([
         "0 of 2 new instances are healthy after 60 s; Marathon has not started a new instance: `upgradeStrategy` may leave no room for one; 2 old instances still run",
     ],
     [
+        "an update whose deployment was cancelled",
+        { tasks: old, tasksRunning: 2, deployments: [] },
+        "0 of 2 new instances are healthy after 60 s; its deployment has ended early, as it does when it is cancelled; 2 old instances still run",
+    ],
+    [
         "names a failure of the new version",
         {
             tasks: old,

@@ -1,68 +1,12 @@
 /** What the frameworks keep in ZooKeeper: their leader, and data that must survive a restart. */
-import { ERROR_CODE, ZooKeeperError } from "../../../../clients/zookeeper/errors";
 import { ZooKeeperSession } from "../../../../clients/zookeeper/session";
 import type { FrameworkStatus } from "../../../../programs/service/frameworkStatus";
 import { ZooKeeperStore } from "../../../../programs/service/keyValueStore";
 import { runFramework } from "../../../../programs/service/run";
 import { frameworkFields, parseConfig } from "../../../../programs/service/settings";
+import { MemorySession } from "../../../fakes/zooKeeperSession";
 import { until } from "../../../support/until";
 import { z } from "zod";
-
-/** A session with its nodes in memory. */
-class MemorySession {
-    public readonly nodes = new Map<string, Buffer>();
-    private watchers: (() => void)[] = [];
-
-    private notify(): void {
-        this.watchers.splice(0).forEach((wake) => wake());
-    }
-
-    public createNode(path: string, data = ""): Promise<string> {
-        const node = path.endsWith("_") ? `${path}${String(this.nodes.size).padStart(10, "0")}` : path;
-        this.nodes.set(node, Buffer.from(data));
-        this.notify();
-        return Promise.resolve(node);
-    }
-
-    public async ensureNode(path: string): Promise<void> {
-        const parts = path.split("/").slice(1);
-        for (const [index] of parts.entries()) {
-            const node = `/${parts.slice(0, index + 1).join("/")}`;
-            if (!this.nodes.has(node)) await this.createNode(node);
-        }
-    }
-
-    public nodeExists(path: string): Promise<boolean> {
-        return Promise.resolve(this.nodes.has(path));
-    }
-
-    public getChildren(path: string, watcher?: () => void): Promise<string[]> {
-        if (watcher !== undefined) this.watchers.push(watcher);
-        if (!this.nodes.has(path)) return Promise.reject(new ZooKeeperError(ERROR_CODE.noNode, path));
-        const below = [...this.nodes.keys()].filter((node) => node.startsWith(`${path}/`));
-        return Promise.resolve(below.map((node) => node.slice(path.length + 1)).filter((name) => !name.includes("/")));
-    }
-
-    public getData(path: string): Promise<Buffer> {
-        const data = this.nodes.get(path);
-        return data === undefined ? Promise.reject(new ZooKeeperError(ERROR_CODE.noNode, path)) : Promise.resolve(data);
-    }
-
-    public setData(path: string, data: string | Buffer): Promise<void> {
-        this.nodes.set(path, Buffer.from(data));
-        return Promise.resolve();
-    }
-
-    public removeNode(path: string): Promise<void> {
-        this.nodes.delete(path);
-        this.notify();
-        return Promise.resolve();
-    }
-
-    public onExpired(): void {
-        // This session never expires.
-    }
-}
 
 let session: MemorySession;
 beforeEach(() => (session = new MemorySession()));
