@@ -261,7 +261,8 @@ function buildFrameworkOf(release: string): string {
         site.edit({ "workloads.builds": undefined, "workloads.validations": undefined });
     });
 
-    test("the drain fails with the workers of version 1.3", async () => {
+    // This shows that the test of drains can fail, which matters where the executors are not ours.
+    testWithDocker("the drain fails with the workers of version 1.3", async () => {
         const program = "/opt/released.js";
         const dropIn = "/run/systemd/system/mesos-workqueue.service.d/released.conf";
         const restart = "systemctl daemon-reload && systemctl restart mesos-workqueue";

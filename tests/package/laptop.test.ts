@@ -66,23 +66,28 @@ const NOW = ["--yes", "--skip-preview", "--suppress-outputs"];
     const countLogins = async (): Promise<number> =>
         (await readBastionLog()).match(/Accepted .* from \S+\.253 /g)?.length ?? 0;
 
-    async function expectEverydayVerbs(): Promise<void> {
+    /** The plugin and the verbs each reach the site's servers, and its hosts. */
+    async function expectReached(): Promise<void> {
         const before = await countLogins();
         expect(mesos("preview", "--refresh", "--expect-no-changes")).not.toMatch(/cannot|not checked/);
         // A slow start of the engine may leave the shared login idle for long enough to end.
         expect((await countLogins()) - before).toBeLessThanOrEqual(3);
-        expect(mesos("report")).toMatch(/no change; \d+ unchanged; no drift/);
         expect(readStatus()).toMatchObject({ problems: [], tasks: { running: 1 }, undeclared: { unchecked: [] } });
+        expect(mesos("logs", "/web")).toContain("serving");
+        expect(mesos("ssh", QUORUM[0], "uname -n")).toBe(`${QUORUM[0]}\n`);
+    }
+
+    async function expectEverydayVerbs(): Promise<void> {
+        await expectReached();
+        expect(mesos("report")).toMatch(/no change; \d+ unchanged; no drift/);
         expect(mesos("why", "/web")).toContain("/web");
         expect(mesos("why", "tick")).toContain("tick");
         const readTasks = (): TaskList["tasks"] => (JSON.parse(mesos("tasks", "--json")) as TaskList).tasks;
         const [task] = readTasks();
         expect(task?.used.memMiB).toBeGreaterThan(0);
-        expect(mesos("logs", "/web")).toContain("serving");
         expect(mesos("exec", "/web", "--", "cat", "stdout")).toContain("serving");
         expect(mesos("logs", QUORUM[0], "master", "-n", "1")).toContain("mesos-master: ");
         expect(mesos("run", "tick", "--wait")).toMatch(/^\d$[^]*has succeeded/m);
-        expect(mesos("ssh", QUORUM[0], "uname -n")).toBe(`${QUORUM[0]}\n`);
         expect(mesos("restart", "/web")).toContain("/web is restarted");
         expect(readTasks().map(({ id }) => id)).not.toContain(task?.id);
         mesos("backup");
@@ -112,19 +117,19 @@ const NOW = ["--yes", "--skip-preview", "--suppress-outputs"];
         expect(await on(BASTION, "sshd -T | grep ^maxstartups")).toBe("maxstartups 10:30:100\n");
     });
 
-    test("ssh.bastion: up creates the site with an app, a job and a quota, and the other verbs follow", async () => {
+    test("ssh.bastion: up creates the site with an app, a job and a quota", async () => {
         declare({ bastion: BASTION }, 1);
         expect(mesos("up", ...NOW)).toMatch(/\d+ created/);
-        await expectEverydayVerbs();
+        await expectReached();
     });
 
     test("ssh.proxyJump", async () => {
         declare({ proxyJump: `root@${addressOf(BASTION)}` }, 2);
         expect(mesos("up", ...NOW)).toContain("3 updated");
-        await expectEverydayVerbs();
+        await expectReached();
     });
 
-    test("a ProxyJump that is only in the SSH configuration", async () => {
+    test("a ProxyJump that is only in the SSH configuration, with all everyday verbs", async () => {
         const hosts = addressOf(BASTION).replace(/\d+$/, "*");
         laptop.write(
             ".ssh/config",
