@@ -80,21 +80,24 @@ const ifPermitted = <T>(work: Promise<T>): Promise<T | undefined> =>
 
 /**
  * Agents do not log in, and create the masters' node if it is missing, as in a new ensemble. Everybody could then join the election.
- * @returns such a node, if it holds only the owner's masters
+ * @returns such a node, if it holds only the owner's masters, or if they have yet to start
  */
 async function findOpenElection(
     session: RootSession,
-    { owner, paths: [path] }: RootPolicy,
+    { mode, owner, paths: [path] }: RootPolicy,
 ): Promise<string | undefined> {
     if (path === undefined) return undefined;
     const readAcl = async (node: string): Promise<readonly Acl[]> =>
         (await ifPermitted(ifNodeExists(session.getAcl(node)))) ?? [];
     const isOpen = (await readAcl(path)).some(({ scheme, perms }) => scheme === "world" && perms !== READ);
+    if (!isOpen) return undefined;
+    const names = await session.getChildren(path);
+    // In a shared ensemble, an empty node may be meant for masters that others run, and that do not log in.
+    if (names.length === 0) return mode === "shared" ? undefined : path;
+    if (!names.every((name) => /^(log_replicas$|json\.info_)/.test(name))) return undefined;
     const { id } = grant(owner, ALL);
-    if (!isOpen || (await readAcl(`${path}/log_replicas`)).every((entry) => entry.id !== id)) return undefined;
-    return (await session.getChildren(path)).every((name) => /^(log_replicas$|json\.info_)/.test(name))
-        ? path
-        : undefined;
+    const acls = await Promise.all(names.map((name) => readAcl(`${path}/${name}`)));
+    return acls.flat().some((entry) => entry.id === id) ? path : undefined;
 }
 
 /** @returns false when the root belongs to somebody else */

@@ -21,14 +21,12 @@ const inputs = {
 const entry = (login: Credential, perms: number): Acl => ({ perms, scheme: "digest", id: digestId(toDigest(login)) });
 const world = (perms: number): Acl => ({ perms, scheme: "world", id: "anyone" });
 
-function setUp(otherNodes: string[] = [], root = OPEN_ACL) {
+function setUp(otherNodes: string[] = [], root = OPEN_ACL, masterNodes = ["log_replicas", "json.info_0000000001"]) {
     const acls = new Map([["/", root]]);
     const warnings: string[] = [];
     const sessionOf = (logins: readonly Credential[]) => ({
         getChildren: (path: string) =>
-            Promise.resolve(
-                path === "/" ? ["zookeeper", "mesos", "a", ...otherNodes] : ["log_replicas", "json.info_0000000001"],
-            ),
+            Promise.resolve(path === "/" ? ["zookeeper", "mesos", "a", ...otherNodes] : masterNodes),
         getAcl: (path: string) => Promise.resolve([...(acls.get(path) ?? OPEN_ACL)]),
         setAcl(path: string, acl: readonly Acl[]) {
             const ids = ["anyone", ...logins.map(toDigest).map(digestId)];
@@ -67,6 +65,20 @@ test("the masters' node is closed if an agent has created it, unless the masters
     await type.update("/", inputs, inputs, false, context);
     expect(acls.get("/mesos")).toEqual([entry(owner, 31), world(1)]);
     expect((await type.read("/", inputs, {}, context))?.inputs).toEqual(inputs);
+});
+
+test.each([
+    ["before any master", "auto", [], true],
+    ["before any master", "exclusive", [], true],
+    ["before any master", "shared", [], false],
+    ["after a master has only joined the election", "shared", ["json.info_0000000001"], true],
+    ["after a master has only joined the log", "shared", ["log_replicas"], true],
+    ["with another client's node in it", "auto", ["log_replicas", "other"], false],
+])("an agent's node is found %s, in the mode %s", async (_, mode, nodes, isClosed) => {
+    const { type, context, acls } = setUp([], OPEN_ACL, nodes);
+    for (const name of nodes) acls.set(`/mesos/${name}`, [world(1), entry(owner, 31)]);
+    await type.create({ ...inputs, mode }, false, context);
+    expect(acls.get("/mesos")).toEqual(isClosed ? [entry(owner, 31), world(1)] : undefined);
 });
 
 test("clients that already use the ensemble keep working until the stack file excludes them", async () => {
