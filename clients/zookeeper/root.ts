@@ -96,8 +96,10 @@ async function findOpenElection(
     if (names.length === 0) return mode === "shared" ? undefined : path;
     if (!names.every((name) => /^(log_replicas$|json\.info_)/.test(name))) return undefined;
     const { id } = grant(owner, ALL);
-    const acls = await Promise.all(names.map((name) => readAcl(`${path}/${name}`)));
-    return acls.flat().some((entry) => entry.id === id) ? path : undefined;
+    // The log's node lasts, so it tells whether the cluster was founded by masters that do not log in.
+    const telling = names.includes("log_replicas") ? ["log_replicas"] : names;
+    const acls = await Promise.all(telling.map((name) => readAcl(`${path}/${name}`)));
+    return acls.every((acl) => acl.some((entry) => entry.id === id)) ? path : undefined;
 }
 
 /** @returns false when the root belongs to somebody else */

@@ -58,6 +58,8 @@ test("only the owner may change permissions and quotas, and only the site may cr
 
 test("the masters' node is closed if an agent has created it, unless the masters do not log in either", async () => {
     const { type, context, acls } = setUp();
+    // As while a cluster is taken over.
+    acls.set("/mesos/json.info_0000000001", [world(1), entry(owner, 31)]);
     await type.create(inputs, false, context);
     expect(acls.has("/mesos")).toBe(false);
     acls.set("/mesos/log_replicas", [world(1), entry(owner, 31)]);
@@ -74,7 +76,7 @@ test.each([
     ["after a master has only joined the election", "shared", ["json.info_0000000001"], true],
     ["after a master has only joined the log", "shared", ["log_replicas"], true],
     ["with another client's node in it", "auto", ["log_replicas", "other"], false],
-])("an agent's node is found %s, in the mode %s", async (_, mode, nodes, isClosed) => {
+])("the masters' node, open %s, in the mode %s", async (_, mode, nodes, isClosed) => {
     const { type, context, acls } = setUp([], OPEN_ACL, nodes);
     for (const name of nodes) acls.set(`/mesos/${name}`, [world(1), entry(owner, 31)]);
     await type.create({ ...inputs, mode }, false, context);
