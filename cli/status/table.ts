@@ -133,15 +133,18 @@ export function formatTable(status: SiteStatus, { columns, rows = Infinity, colo
     const work = formatWork(status.work ?? [], spareRows);
     const roles = formatRoles(status, spareRows - work.length);
     const undeclared = listUndeclared(status).slice(0, Math.max(spareRows - work.length - roles.length, 0));
-    const lines = [
-        `${cluster} (stack ${stack}) at ${formatTime(at)}: ${verdictOf(status)}`,
-        "",
+    const hostLines = [
         ...alignColumns([
             ["ZONE", "HOST", "ADDRESS", "LOAD", "SERVICES"],
             ...shownHosts.map(({ zone, host }) => hostCells(zone, host)),
         ]),
         ...(hidden === 0 ? [] : [`… ${formatCount(hidden, "more host")}; enlarge the window to see them`]),
         "",
+    ];
+    const lines = [
+        `${cluster} (stack ${stack}) at ${formatTime(at)}: ${verdictOf(status)}`,
+        "",
+        ...(hosts.length === 0 ? [] : hostLines),
         ...work,
         ...roles,
         // The complete list of expiries includes the next one.

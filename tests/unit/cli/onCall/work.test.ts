@@ -192,6 +192,10 @@ describe("in the status", () => {
         expect(renderPage(status)).toContain('<th scope="row">/&lt;b&gt;</th>');
     });
 
+    test("a stack without hosts, such as a team's, shows its work and no table of hosts", () => {
+        expect(formatTable({ ...status, zones: [] }).split("\n")[2]).toMatch(/^WORK +NAME/);
+    });
+
     test("a small window has room for the problems first", () => {
         const many = { ...status, work: Array.from({ length: 50 }, () => work).flat() };
         const lines = formatTable(many, { rows: 35 }).split("\n");
