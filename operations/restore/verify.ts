@@ -2,7 +2,7 @@
 import type { HttpGroup } from "../../clients/http/group";
 import { MarathonClient } from "../../clients/marathon/client";
 import type { HttpMesosClient } from "../../clients/mesos/client";
-import { asObject, objectsIn } from "../../common/json";
+import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { formatCount } from "../../common/wording";
 import { routeToMembers } from "../../site/plan/routes";
 import { createDeployment } from "../../stack/deploy/deployment";
@@ -32,11 +32,32 @@ async function waitForAgents(mesos: HttpMesosClient): Promise<RegisteredAgents> 
 interface AppCounts {
     readonly id: string;
     readonly instances: number;
-    readonly tasksRunning: number;
-    readonly tasksUnhealthy: number;
+    readonly running: number;
+    readonly healthy: number;
+    /** Instances on agents that are missing. They cannot recover before those return. */
+    readonly stranded: number;
 }
 
-const countHealthy = ({ tasksRunning, tasksUnhealthy }: AppCounts): number => tasksRunning - tasksUnhealthy;
+/** Marathon takes the tasks of a missing agent to be running until the masters give it up. */
+function countInstances(app: JsonObject, missingIds: readonly string[]): AppCounts {
+    const stranded = objectsIn(app["tasks"]).filter(({ slaveId }) => missingIds.includes(asString(slaveId)));
+    const stale = stranded.filter(({ state }) => state === "TASK_RUNNING");
+    const failing = stranded.filter((task) => objectsIn(task["healthCheckResults"]).some(({ alive }) => !alive));
+    const running = asNumber(app["tasksRunning"]) - stale.length;
+    return {
+        id: asString(app["id"]),
+        instances: asNumber(app["instances"]),
+        running,
+        healthy: running - Math.max(0, asNumber(app["tasksUnhealthy"]) - failing.length),
+        stranded: stranded.length,
+    };
+}
+
+function describeShortfall({ id, instances, healthy, stranded }: AppCounts): string {
+    const cause =
+        stranded === 0 ? "" : `; ${stranded} ${stranded === 1 ? "is on a missing agent" : "are on missing agents"}`;
+    return `${id}: ${healthy} of ${instances} instances are healthy${cause}`;
+}
 
 /** @returns undefined for a site without its own Marathon */
 export async function connectToMarathon(context: RescueContext): Promise<MarathonClient | undefined> {
@@ -49,28 +70,37 @@ export async function connectToMarathon(context: RescueContext): Promise<Maratho
     return new MarathonClient({ urls, ca, username, password, route: routeToMembers(members) });
 }
 
-/** Waits until all instances of the apps are healthy. @param only their ids; by default, all apps */
+interface AwaitedApps {
+    /** Their ids. @default - all apps */
+    readonly only?: readonly string[];
+    /** The ids of agents that have not registered again. Their instances neither count nor are waited for. */
+    readonly missingIds?: readonly string[];
+}
+
+/** Waits until all instances of the apps are healthy. */
 export async function waitForApps(
     marathon: Pick<HttpGroup, "requestJson">,
     timeoutSec = APPS_SEC,
-    only?: readonly string[],
+    { only, missingIds = [] }: AwaitedApps = {},
 ): Promise<{ taskCount: number; problems: string[] }> {
-    const isComplete = (app: AppCounts): boolean =>
-        countHealthy(app) >= app.instances || only?.includes(app.id) === false;
+    const isShort = ({ id, healthy, instances }: AppCounts): boolean =>
+        healthy < instances && only?.includes(id) !== false;
+    const mayRecover = (app: AppCounts): boolean => isShort(app) && app.healthy + app.stranded < app.instances;
+    const path = `/v2/apps?embed=apps.counts${missingIds.length === 0 ? "" : "&embed=apps.tasks"}`;
     const apps = await pollUntil(
         timeoutSec,
         async () => {
-            const { status, body } = await marathon.requestJson("GET", "/v2/apps?embed=apps.counts");
-            return status === 200 ? ((body as { readonly apps?: AppCounts[] }).apps ?? []) : status;
+            const { status, body } = await marathon.requestJson("GET", path);
+            return status === 200
+                ? objectsIn(asObject(body)["apps"]).map((app) => countInstances(app, missingIds))
+                : status;
         },
-        (answer) => typeof answer === "object" && answer.every(isComplete),
+        (answer) => typeof answer === "object" && !answer.some(mayRecover),
     );
     if (typeof apps === "number") return { taskCount: 0, problems: [`Marathon does not list its apps: HTTP ${apps}`] };
     return {
-        taskCount: apps.reduce((sum, { tasksRunning }) => sum + tasksRunning, 0),
-        problems: apps
-            .filter((app) => !isComplete(app))
-            .map((app) => `${app.id}: ${countHealthy(app)} of ${app.instances} instances are healthy`),
+        taskCount: apps.reduce((sum, { running }) => sum + running, 0),
+        problems: apps.filter(isShort).map(describeShortfall),
     };
 }
 
@@ -107,7 +137,7 @@ async function verifySite(context: RescueContext): Promise<string[]> {
     if (marathon !== undefined) {
         const apps = await progress.runStep(
             "apps",
-            () => waitForApps(marathon.http),
+            () => waitForApps(marathon.http, APPS_SEC, { missingIds: missing.map(({ id }) => id) }),
             ({ taskCount }) => formatCount(taskCount, "task"),
         );
         progress.conclude(`tasks of apps: ${apps.taskCount} running`);

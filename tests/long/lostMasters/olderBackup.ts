@@ -199,6 +199,7 @@ export function testOlderBackup(): void {
         tell(text);
         expect(text).toContain(`app /e2e/late: volume "data" on ${LATE_HOST} is kept, and waits for its agent`);
         expect(text).toContain(`PROBLEM: agents have not registered again: ${LATE_HOST}`);
+        expect(text).toContain("PROBLEM: /e2e/late: 0 of 1 instances are healthy; 1 is on a missing agent");
         await powerOn(LATE_HOST);
         await volumesHave("crashed: v1 v2 v2 v2", "db: v1 precious v2 v2", "late: v1 v1 v1", "manual: v1 v2 v2");
         await succeeds(...restoreArguments());

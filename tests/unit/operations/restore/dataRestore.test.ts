@@ -383,8 +383,8 @@ test.each([
 });
 
 test("only the data's own apps are awaited, and only on the site's own Marathon", async () => {
-    jest.mocked(waitForApps).mockImplementation((_marathon, _timeoutSec, ids = []) =>
-        Promise.resolve({ taskCount: 0, problems: [...ids] }),
+    jest.mocked(waitForApps).mockImplementation((_marathon, _timeoutSec, { only = [] } = {}) =>
+        Promise.resolve({ taskCount: 0, problems: [...only] }),
     );
     world.entries = { ...ENTRIES, logs: { path: "/logs", hosts: ["a1"] } };
     expect(await open().waitForApps()).toEqual([]);
