@@ -1,8 +1,10 @@
 /** Completes and verifies a restored site: agents, apps, the settings of the backup, and the declaration. */
 import type { HttpGroup } from "../../clients/http/group";
 import { MarathonClient } from "../../clients/marathon/client";
+import { parseAppStatus } from "../../clients/marathon/status";
+import { isTaskHealthy } from "../../clients/marathon/taskHealth";
 import type { HttpMesosClient } from "../../clients/mesos/client";
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { formatCount } from "../../common/wording";
 import { routeToMembers } from "../../site/plan/routes";
 import { createDeployment } from "../../stack/deploy/deployment";
@@ -40,15 +42,16 @@ interface AppCounts {
 
 /** Marathon takes the tasks of a missing agent to be running until the masters give it up. */
 function countInstances(app: JsonObject, missingIds: readonly string[]): AppCounts {
+    const { instances, running, healthy } = parseAppStatus(app);
     const stranded = objectsIn(app["tasks"]).filter(({ slaveId }) => missingIds.includes(asString(slaveId)));
-    const stale = stranded.filter(({ state }) => state === "TASK_RUNNING");
-    const failing = stranded.filter((task) => objectsIn(task["healthCheckResults"]).some(({ alive }) => !alive));
-    const running = asNumber(app["tasksRunning"]) - stale.length;
+    const seemRunning = stranded.filter(({ state }) => state === "TASK_RUNNING");
+    const hasChecks = objectsIn(app["healthChecks"]).length > 0;
+    const seemHealthy = hasChecks ? stranded.filter((task) => isTaskHealthy(task, app)) : seemRunning;
     return {
         id: asString(app["id"]),
-        instances: asNumber(app["instances"]),
-        running,
-        healthy: running - Math.max(0, asNumber(app["tasksUnhealthy"]) - failing.length),
+        instances,
+        running: running - seemRunning.length,
+        healthy: Math.max(0, healthy - seemHealthy.length),
         stranded: stranded.length,
     };
 }
@@ -86,11 +89,10 @@ export async function waitForApps(
     const isShort = ({ id, healthy, instances }: AppCounts): boolean =>
         healthy < instances && only?.includes(id) !== false;
     const mayRecover = (app: AppCounts): boolean => isShort(app) && app.healthy + app.stranded < app.instances;
-    const path = `/v2/apps?embed=apps.counts${missingIds.length === 0 ? "" : "&embed=apps.tasks"}`;
     const apps = await pollUntil(
         timeoutSec,
         async () => {
-            const { status, body } = await marathon.requestJson("GET", path);
+            const { status, body } = await marathon.requestJson("GET", "/v2/apps?embed=apps.counts&embed=apps.tasks");
             return status === 200
                 ? objectsIn(asObject(body)["apps"]).map((app) => countInstances(app, missingIds))
                 : status;
