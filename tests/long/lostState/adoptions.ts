@@ -10,7 +10,7 @@ import { authorities, running, serial, upUnderLoad } from "../../e2e/support/sec
 import { healthy } from "../../e2e/support/site";
 import { up } from "../../e2e/support/stack";
 import { eventually } from "../../e2e/support/steps";
-import { leaderOf, marathonPassword, runningTasks, SERVERS } from "../../e2e/support/work";
+import { marathonPassword, runningTasks, SERVERS } from "../../e2e/support/work";
 import { changeCommitted, changeSite, INSTANCES } from "./site";
 
 async function tasksAgain(wanted: readonly string[]): Promise<void> {
@@ -26,9 +26,8 @@ async function adoptHalf(tasks: readonly string[], ids: Readonly<Record<string, 
     expect(why).toMatch(/nothing was changed: not all secrets can be read from the hosts/);
     expect(why).toMatch(/principal-\w+: .* \| /);
     const master = await eventually("a master leads", leadingMaster);
-    await marathonPassword();
-    const server = await eventually("Marathon leads", leaderOf);
-    const told = await succeeds("adopt", "--as-on", master, "--as-on", server);
+    // Marathon's servers all have the former secrets. None of them can lead once the masters refuse those.
+    const told = await succeeds("adopt", "--as-on", master, "--as-on", SERVERS[0]);
     expect(told).toMatch(/other secrets, which the next up replaces: \w+/);
     await up();
     await marathonPassword();
