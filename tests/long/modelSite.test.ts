@@ -25,7 +25,7 @@ import { awaitLatest, listRpms, loadLatest } from "../e2e/support/model/releases
 import { hasOwnKernel, onHost, pushToO2 } from "../e2e/support/model/surroundings";
 import { NO_SITE, startFrom } from "../e2e/support/startingPoints";
 import { declareLeaver, testLeaver } from "./modelSite/leaver";
-import { testPeople } from "./modelSite/people";
+import { expectRefusalAfterRemoval, testPeople } from "./modelSite/people";
 import { expectNoSecretsOnWire, startCapture } from "./modelSite/wire";
 
 const { alimesos: MASTER, alifrontend: FRONTEND, alirelval: CAMPAIGNS, alicvmfs: STRATUM0 } = MODEL_HOSTS;
@@ -34,6 +34,7 @@ const FULL_SITE_JOBS = 30;
 
 const model = new Model();
 let capture: Capture;
+let removal: Promise<unknown>;
 
 startFrom(NO_SITE);
 
@@ -65,6 +66,8 @@ test("the existing tag is released, and the production then fills the site", asy
 test("so far, the only secrets on the wire were ZooKeeper's passwords", () => expectNoSecretsOnWire(model, capture));
 
 test("a pushed tag is built, delivered and validated, and becomes the latest release", async () => {
+    // A later test reports its failure.
+    removal = expectRefusalAfterRemoval(model).then(() => "refused", String);
     await pushToO2("refs/tags/v2", "s/left/remaining/g");
     const { verdicts } = await awaitLatest("v2");
     expect(verdicts["physics"]?.reference).toBe((await findRun("v1")).run);
@@ -88,6 +91,10 @@ test("a bad tag gets a negative verdict with its report, and is never released",
     const [, report = ""] = /href="([^"]*compare[^"]*\.txt)"/.exec(await fetchPage(page, token)) ?? [];
     expect(await fetchPage(new URL(report, page).href, token)).toBe("highest energy: 990, reference: 900\n");
     expect(await mesos("why tagged")).toContain("build tagged.slc9, which is failing");
+});
+
+test("meanwhile, a member was removed from their groups, and was refused within the stated time", async () => {
+    expect(await removal).toBe("refused");
 });
 
 test("a pull request is checked", async () => {

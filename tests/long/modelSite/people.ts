@@ -12,9 +12,19 @@ const { alibuild: BUILDER, alicvmfs: STRATUM0 } = MODEL_HOSTS;
 /** The default of `pages.login.sessionSec`, which docs/logins.md states. */
 const SESSION_SEC = 300;
 
+/** Takes as long as a session lasts, so other tests run meanwhile. */
+export const expectRefusalAfterRemoval = (model: Model): Promise<void> =>
+    model.as("ben", async (ben) => {
+        await ben.open(PRODUCTION);
+        await ben.sees("job-");
+        model.issuer.setGroups({ ben: [] });
+        await pause(SESSION_SEC * 1000);
+        await ben.open(PRODUCTION);
+        await ben.sees("Only members of these groups may read this page");
+    });
+
 export function testPeople(model: Model): void {
     let ada: Person;
-    let sessionEnd: number;
     beforeAll(() => void (ada = new Person("ada")));
     afterAll(() => ada.leave());
 
@@ -50,12 +60,10 @@ export function testPeople(model: Model): void {
         });
     });
 
-    test("a member cancels the production, and is then removed from their groups", async () => {
+    test("a member cancels the production", async () => {
         await ada.open(PRODUCTION);
         await ada.use("form[action=cancel] button");
         await ada.sees("ada@example.org\tcancel");
-        model.issuer.setGroups({ ada: [] });
-        sessionEnd = Date.now() + SESSION_SEC * 1000;
     });
 
     test("a withdrawn run stays withdrawn, also after the store and the delivery have restarted", async () => {
@@ -71,11 +79,5 @@ export function testPeople(model: Model): void {
         // Longer than a round of the delivery, and of the store's search for tags.
         await pause(70_000);
         await expectWithdrawn();
-    });
-
-    test("the removed member is refused within the stated time", async () => {
-        await pause(Math.max(0, sessionEnd - Date.now()));
-        await ada.open(PRODUCTION);
-        await ada.sees("Only members of these groups may read this page");
     });
 }

@@ -20,7 +20,12 @@ import {
 } from "./surroundings";
 
 const FREE_GIB = 15;
-const GROUPS = { rita: ["alice-members"], ada: ["alice-production", "alice-releases"], otto: ["cms-members"] };
+const GROUPS = {
+    rita: ["alice-members"],
+    ada: ["alice-production", "alice-releases"],
+    ben: ["alice-production"],
+    otto: ["cms-members"],
+};
 
 export class Model {
     public readonly forge = new PullForge();
