@@ -65,6 +65,7 @@ export class SiteRepository {
             );
         }
         await this.useFakeHosts();
+        copyFileSync(join(__dirname, "npm.sh"), join(this.scratch, "tools", "npm"));
         this.runVerb("stack", "init", "prod", "--no-select");
         this.commit();
     }
