@@ -31,10 +31,10 @@ fetch() {
   for package in $LAB_REPOSITORY_PACKAGES; do
     apt-get "${options[@]}" --download-only --reinstall install "$package" </dev/null
   done
-  # Most hosts install these, and xz would cost each of them seconds. Debian 11's dpkg cannot read zstd.
+  # Each host would spend seconds on unpacking the larger packages from xz. Debian 11's dpkg cannot read zstd.
   if dpkg-query --admindir="$base/var/lib/dpkg" --status dpkg | grep '^Pre-Depends:.*libzstd' >/dev/null; then
-    for deb in "$to.part"/{openjdk-,libnode,libicu}*.deb; do
-      [ -e "$deb" ] || continue
+    for deb in "$to.part"/*.deb; do
+      [ "$(stat -c %s "$deb")" -gt 300000 ] || continue
       dpkg-deb --raw-extract "$deb" "$work/tree"
       dpkg-deb -Zzstd -z3 --build "$work/tree" "$deb" >/dev/null
       rm -rf "$work/tree"
