@@ -1,4 +1,4 @@
-// `npm run lint:shell`: ShellCheck on the scripts outside the tests, including the templates of those for hosts.
+// `npm run lint:shell`: ShellCheck on all scripts, including the templates of those for hosts.
 // @ts-check
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
@@ -19,6 +19,9 @@ const exempt = {
     "ansible-templates/templates/masked-launch.j2": "SC1007",
 };
 
+/** aliBuild's recipes start with YAML. */
+const recipes = ["tests/*/recipes/*", "tests/*/alidist/*"];
+
 /**
  * Keeps all branches, and the numbers of the lines.
  * @param {string} text
@@ -29,7 +32,8 @@ const fillTemplate = (text) =>
 await main(async () => {
     const pip = ["--only-binary", ":all:", "--require-hashes", "-r", requirements];
     const venv = await ensureVenv("shell-lint", pip, { what: "ShellCheck", inputs: [requirements] });
-    const list = ["ls-files", "--cached", "--others", "--exclude-standard", "*.sh", "*.j2", ":!tests"];
+    const paths = ["*.sh", "*.j2", ...recipes.map((pattern) => `:!${pattern}`)];
+    const list = ["ls-files", "--cached", "--others", "--exclude-standard", ...paths];
     const files = (await run("git", list, { cwd: projectDir })).stdout.trim().split("\n");
     let status = 0;
     for (const file of files.filter((name) => existsSync(join(projectDir, name)))) {
