@@ -26,6 +26,8 @@ export interface DiscoveryReport {
     /** Since Marathon's apps were last applied. @default - unknown */
     readonly ageSec?: number;
     readonly isOutdated: boolean;
+    /** HAProxy runs with the settings and certificates that are on its host. @default - unknown */
+    readonly hasLoadedSettings?: boolean;
     /** Only of apps with errors. @default - none */
     readonly responses?: readonly AppResponses[];
 }
@@ -42,10 +44,11 @@ export const sumResponses = (all: readonly AppResponses[]): AppResponses[] =>
     );
 
 function parseReport(text: string): DiscoveryReport {
-    const { ageSec, isOutdated, responses } = asObject(JSON.parse(text));
+    const { ageSec, isOutdated, hasLoadedSettings, responses } = asObject(JSON.parse(text));
     return {
         ageSec: typeof ageSec === "number" ? ageSec : undefined,
         isOutdated: isOutdated === true,
+        hasLoadedSettings: typeof hasLoadedSettings === "boolean" ? hasLoadedSettings : undefined,
         responses: objectsIn(responses).map(({ app, total, errors }) => ({
             app: asString(app),
             total: asNumber(total),

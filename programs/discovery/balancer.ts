@@ -52,6 +52,8 @@ export class Balancer {
     /** As in the configuration that HAProxy runs; undefined until this program has applied one. */
     private apps: readonly RoutedApp[] | undefined;
     private holders: AddressHolders;
+    /** False while HAProxy may still run with the settings and certificates from before this program's start. */
+    private hasLoadedSettings = false;
 
     public constructor(
         private readonly settings: BalancerSettings,
@@ -70,7 +72,8 @@ export class Balancer {
     public async reportApps(app?: string): Promise<object> {
         const { group, tls } = this.settings;
         const apps = await this.serving.describe(this.apps ?? [], app);
-        return { group, hasTls: tls !== undefined, isStarting: this.apps === undefined, apps };
+        const { hasLoadedSettings } = this;
+        return { group, hasTls: tls !== undefined, isStarting: this.apps === undefined, hasLoadedSettings, apps };
     }
 
     /**
@@ -88,8 +91,8 @@ export class Balancer {
     public async resume(): Promise<void> {
         const services = this.saved.read();
         // A HAProxy that does not run reads them when it starts.
-        if (services === undefined || !existsSync(this.paths.socket)) return;
-        await this.applyServices(services).catch((error: unknown) => this.log(firstLine(error)));
+        if (services === undefined || !existsSync(this.paths.socket)) this.hasLoadedSettings = true;
+        else await this.applyServices(services).catch((error: unknown) => this.log(firstLine(error)));
     }
 
     private render(services: readonly Service[], takenPorts?: ReadonlySet<number>): HaproxyConfig {
@@ -111,6 +114,7 @@ export class Balancer {
         await this.loadConfig(config, current);
         this.apps = config.apps;
         this.holders = config.holders;
+        this.hasLoadedSettings = true;
     }
 
     private async loadConfig({ text, faults }: HaproxyConfig, current: string): Promise<void> {

@@ -1,4 +1,5 @@
 /** The connections with which rollouts reach a real site. */
+import { readDiscoveryReport } from "../../clients/discoveryReport";
 import { HttpMesosClient } from "../../clients/mesos/client";
 import { probeClient } from "../../clients/probe";
 import { schedulerClient } from "../../clients/schedulerHealth";
@@ -39,7 +40,7 @@ export const createLiveClients = (ssh: Ssh, connections: Connections): Clients =
     findReachFault,
     zookeeper: zookeeperClient,
     schedulers: schedulerClient,
-    access: probeClient,
+    access: { ...probeClient, readReport: readDiscoveryReport },
     serviceMover: new MarathonServiceMover((marathon) => connections.connectMarathon(marathon)),
     updates: new UpdateGate((marathon) => connections.connectMarathon(marathon).client),
     agentTester: new AgentTester(ssh, connectMesos),

@@ -1,6 +1,5 @@
 /** The tiers of this run by cluster and name, and everything that a HostConfig needs. */
 import type { MesosClient } from "../../clients/mesos/client";
-import type { ProbeClient } from "../../clients/probe";
 import type { SchedulerClient } from "../../clients/schedulerHealth";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
 import { realClock } from "../../common/clock";
@@ -11,7 +10,7 @@ import { Gate } from "../gate/gate";
 import type { HostConfigInputs } from "../host/config";
 import { getOrCreate } from "../resources/connections";
 import type { HostConfigDependencies } from "../resources/hostConfig";
-import { accessStrategy, timerStrategy } from "./access";
+import { type AccessClient, accessStrategy, timerStrategy } from "./access";
 import { AgentStrategy } from "./agents";
 import type { AgentTester } from "./agentTest";
 import type { Tools } from "./batch";
@@ -29,7 +28,7 @@ import { ZooKeeperEnsemble } from "./zookeeper";
 export interface Clients extends Tools {
     readonly zookeeper: ZooKeeperClient;
     readonly schedulers: SchedulerClient;
-    readonly access: ProbeClient;
+    readonly access: AccessClient;
     readonly serviceMover: ServiceMover;
     /** @default - an agent is healthy when it has registered */
     readonly agentTester?: Pick<AgentTester, "testAgent">;

@@ -2,7 +2,9 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { buildNames } from "../../../programs/discovery/names";
 import { startNameServer } from "../../../programs/discovery/nameServer";
+import type { DiscoveryReport } from "../../../clients/discoveryReport";
 import { probeClient } from "../../../clients/probe";
+import { updateRunContext } from "../../../common/runContext";
 import { accessStrategy } from "../../../provider/rollout/access";
 import type { PreparedHost } from "../../../provider/rollout/strategy";
 import type { AccessService } from "../../../site/plan/types";
@@ -45,6 +47,39 @@ test("each host is checked at its own address, and the error names the one that 
     await expect(strategy.waitUntilHealthy(prepared("m2"))).rejects.toThrow(
         /m2: health: the load balancer does not answer on port 8405 within \d+ s/,
     );
+});
+
+describe("a changed host that answers", () => {
+    const STOPPED = { isOutdated: true };
+    const LOADING = { isOutdated: false, hasLoadedSettings: false };
+
+    /** @param reports one for each question; the last one stays */
+    function waitWith(reports: (DiscoveryReport | undefined)[], host = prepared("m1")): Promise<void> {
+        const readReport = () => Promise.resolve(reports.length > 1 ? reports.shift() : reports[0]);
+        return accessStrategy({ isHealthy: () => Promise.resolve(true), readReport }, clock).waitUntilHealthy(host);
+    }
+
+    afterEach(() => updateRunContext({ purpose: undefined }));
+
+    test("is healthy once HAProxy has loaded the new settings, even while Marathon is down", async () => {
+        const loaded = { isOutdated: true, hasLoadedSettings: true };
+        const reports = [STOPPED, undefined, LOADING, loaded, STOPPED];
+        await waitWith(reports);
+        expect(reports).toEqual([STOPPED]);
+    });
+
+    test.each([STOPPED, LOADING, undefined])("stops the rollout if its report stays %j", async (report) => {
+        await expect(waitWith([report])).rejects.toThrow(
+            /m1: health: the load balancer has not loaded its new settings within \d+ s/,
+        );
+    });
+
+    test("needs no report during a restore, or if it is no load balancer", async () => {
+        const exporter = hostConfig("m1", { ...service, kind: "monitoring" });
+        await expect(waitWith([undefined], { ...prepared("m1"), config: exporter })).resolves.toBeUndefined();
+        updateRunContext({ purpose: "repair" });
+        await expect(waitWith([STOPPED])).resolves.toBeUndefined();
+    });
 });
 
 test("a load balancer serves when its health page returns 200", async () => {

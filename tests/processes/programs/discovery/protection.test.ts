@@ -343,4 +343,21 @@ describeWithHaproxy("a load balancer that faces the network", () => {
             "/etc/pulumi-mesos/balance-certificate-site.pem",
         );
     });
+
+    test("new settings count as loaded only once HAProxy has accepted them", async () => {
+        const readSubject = async () => (await getSecure(ports.https)).subject;
+        await installFiles("fifth");
+        const renewed = createBalancer();
+        expect(await renewed.reportApps()).toMatchObject({ hasLoadedSettings: false });
+        expect(await readSubject()).not.toBe("fifth");
+        await renewed.resume();
+        expect(await renewed.reportApps()).toMatchObject({ hasLoadedSettings: true });
+        await until(async () => (await readSubject()) === "fifth");
+
+        writeFileSync(join(folder, "balance-certificate-site.pem"), "no certificate");
+        const refused = createBalancer();
+        await refused.resume();
+        expect(await refused.reportApps()).toMatchObject({ hasLoadedSettings: false });
+        expect(await readSubject()).toBe("fifth");
+    });
 });

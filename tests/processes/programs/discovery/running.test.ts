@@ -126,6 +126,7 @@ describeWithHaproxy("a running HAProxy", () => {
         const later = await read();
         server.close();
         expect(first).toMatchObject({ isOutdated: false, responses: [{ app: "/shop/web", total: 3, errors: 2 }] });
+        expect(first?.hasLoadedSettings).toBe(true);
         expect(later?.responses).toEqual([]);
     });
 
