@@ -17,6 +17,7 @@ import {
     readOutputs,
     readProduction,
     runCell,
+    runJob,
     until,
     urlOf,
 } from "../e2e/support/model/modelStack";
@@ -25,7 +26,7 @@ import { awaitLatest, listRpms, loadLatest } from "../e2e/support/model/releases
 import { hasOwnKernel, onHost, pushToO2 } from "../e2e/support/model/surroundings";
 import { NO_SITE, startFrom } from "../e2e/support/startingPoints";
 import { declareLeaver, testLeaver } from "./modelSite/leaver";
-import { expectRefusalAfterRemoval, testPeople } from "./modelSite/people";
+import { expectRefusalAfterRemoval, expectWithdrawn, testPeople } from "./modelSite/people";
 import { expectNoSecretsOnWire, startCapture } from "./modelSite/wire";
 
 const { alimesos: MASTER, alifrontend: FRONTEND, alirelval: CAMPAIGNS, alicvmfs: STRATUM0 } = MODEL_HOSTS;
@@ -35,6 +36,7 @@ const FULL_SITE_JOBS = 30;
 const model = new Model();
 let capture: Capture;
 let removal: Promise<unknown>;
+let proxySerial: string;
 
 startFrom(NO_SITE);
 
@@ -64,6 +66,14 @@ test("the existing tag is released, and the production then fills the site", asy
 });
 
 test("so far, the only secrets on the wire were ZooKeeper's passwords", () => expectNoSecretsOnWire(model, capture));
+
+test("root renews the production's proxy", async () => {
+    const script = `systemctl start grid-proxy; cd /etc/grid-security
+        stat -c %U:%a proxy.pem; openssl x509 -in proxy.pem -noout -serial`;
+    const [access, serial = ""] = (await onHost(CAMPAIGNS, script)).split("\n");
+    expect([access, serial]).toEqual(["root:600", expect.stringMatching(/^serial=\w+$/)]);
+    proxySerial = serial;
+});
 
 test("a pushed tag is built, delivered and validated, and becomes the latest release", async () => {
     // A later test reports its failure.
@@ -156,20 +166,20 @@ test("the front page has the work, and a row for each release", async () => {
     });
 });
 
-test("the production has stayed with its release, and takes up the proxy that root renews", async () => {
-    const script = `systemctl start grid-proxy; cd /etc/grid-security
-        test "$(stat -c %U:%a proxy.pem)" = root:600; openssl x509 -in proxy.pem -noout -serial`;
-    const serial = await onHost(CAMPAIGNS, script);
-    await until("a job has used the new proxy", async () => expect(await readResults(2)).toContain(serial));
+test("the production has stayed with its release, and has taken up the new proxy", async () => {
+    await until("a job has used the new proxy", async () => expect(await readResults(2)).toContain(proxySerial));
     expect(await readResults(1)).toBe("v1\n");
     expect((await readProduction()).tasks.failed).toBe(0);
 });
 
 test("the model's own app and jobs work, and nothing is left to change", async () => {
     expect(await fetchText(urlOf(FRONTEND, 80), { headers: { Host: `www.alice.${DOMAIN}` } })).toContain("el9-x86_64");
-    for (const job of ["cvmfs.probe", "eos.certificate"]) await mesos(`run ${job} --wait`);
+    for (const job of ["cvmfs.probe", "eos.certificate"]) await runJob(job);
     await mesos("preview --expect-no-changes --suppress-outputs");
 });
 
 describe("people", () => testPeople(model));
 describe("an administrator leaves", () => testLeaver(model));
+
+// By now, the delivery has made several rounds since its restart, and the store has searched for tags again.
+test("the withdrawn run has stayed withdrawn", expectWithdrawn);

@@ -70,7 +70,8 @@ async function expectFirstWork(text: string): Promise<void> {
         writeFileSync(app, readFileSync(app, "utf8").replace("Hello", "Bonjour"));
         mesos(site, ...UP);
         await waitForPage("http://10.213.0.13:10000/", /^Bonjour from /);
-        expect(mesos(site, "run", "-s", "lab", "disk-report", "--wait")).toContain("Avail");
+        // Its schedule may have just started another run.
+        expect(mesos(site, "run", "-s", "lab", "disk-report", "--wait", "--force")).toContain("Avail");
         expect(mesos(site, "status", "-s", "lab")).toMatch(/^app +\/web +ok /m);
     });
 

@@ -2,7 +2,7 @@
 import { Capture } from "../../e2e/support/capture";
 import { readHeldSecrets } from "../../e2e/support/model/heldSecrets";
 import type { Model } from "../../e2e/support/model/model";
-import { hostOf, mesos, readField, readProduction, tryMesos, until } from "../../e2e/support/model/modelStack";
+import { hostOf, mesos, readField, readProduction, runJob, tryMesos, until } from "../../e2e/support/model/modelStack";
 import { onHost, scratch } from "../../e2e/support/model/surroundings";
 
 export const ZOOKEEPER_PORT = 2181;
@@ -27,8 +27,8 @@ export async function expectNoSecretsOnWire(model: Model, capture: Capture): Pro
         await onHost(hostOf(`analysis.users.${user}`), `echo note >/srv/analysis/${user}/note`);
     expect((await tryMesos("why minimum-bias")).text).toContain("tasks done");
     expect((await tryMesos("status")).text).toMatch(/^expiry: first of 8 page certificates/m);
-    for (const line of ["backup", "tasks minimum-bias", "run cvmfs.probe --wait", "build tagged --promote v1"])
-        await mesos(line);
+    for (const line of ["backup", "tasks minimum-bias", "build tagged --promote v1"]) await mesos(line);
+    await runJob("cvmfs.probe");
     const { [ZOOKEEPER_PORT]: atZooKeeper = [], ...elsewhere } = await capture.find(
         await readHeldSecrets(model.secrets),
     );

@@ -46,6 +46,9 @@ export async function mesos(line: string, input?: string): Promise<string> {
     return stdout;
 }
 
+/** With `--force`, because its schedule may have just started another run. */
+export const runJob = (id: string): Promise<string> => mesos(`run ${id} --wait --force`);
+
 export async function declareModel(around: Surroundings, secrets: Readonly<Record<string, string>>): Promise<void> {
     for (const file of listModelFiles())
         writeFileSync(join(copyDir(), "prod", file), fillPlaceholders(read(ROOT, "prod", file), around));
