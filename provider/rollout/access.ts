@@ -50,7 +50,8 @@ export function accessStrategy(client: AccessClient, clock: Clock = realClock): 
     /** HAProxy answers with its former settings until it has reloaded, and for good if it refuses the new ones. */
     async function isUpToDate(config: HostConfigInputs): Promise<boolean> {
         // A restore stops the program that reloads it, and restarts that afterwards.
-        if (config.service.kind !== "loadBalancer" || client.readReport === undefined || isRunFor("repair")) return true;
+        if (config.service.kind !== "loadBalancer" || client.readReport === undefined || isRunFor("repair"))
+            return true;
         return (await client.readReport(...locateService(config)))?.hasLoadedSettings === true;
     }
 
