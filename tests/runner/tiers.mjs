@@ -345,7 +345,6 @@ export const tiers = {
         skip: () => needsLinux() ?? (which("micromamba") ? undefined : "needs micromamba"),
         parts: systemPythons.map(onSystemPython),
         around: withPrograms,
-        beside: "engine-long",
     },
     "backup-versions": {
         what: "the hosts' backups with Debian 13's restic and boto3, and Debian 11's restic",
@@ -356,7 +355,6 @@ export const tiers = {
             folderSuites("python36", 4, "tests/python36/programs/backup/"),
         ],
         around: withBackupVersions,
-        beside: "engine-long",
     },
     "engine-long": {
         what: "disasters, rare changes and large sites on the real engine, no hosts",
