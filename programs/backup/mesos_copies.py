@@ -25,6 +25,9 @@ from mesos_mounts import require_mounted
 
 START_SEC = 60
 ATTEMPTS = 3
+BLOCK_BYTES = 4096
+# At each read, a tar stream copies all that it has decompressed in advance, which is 10 MiB if the data is zeros.
+CHUNK_BYTES = 1024 * BLOCK_BYTES
 
 
 class Refused(Exception):
@@ -85,15 +88,14 @@ def list_files(path):
 
 def write_sparse(source: IO[bytes], out: IO[bytes]) -> None:
     """Blocks of zeros take no space on disk. ZooKeeper, for one, allocates 64 MiB for each log."""
-    while True:
-        chunk = source.read(4096)
-        if not chunk:
-            out.truncate()
-            return
-        if chunk == bytes(len(chunk)):
-            out.seek(len(chunk), os.SEEK_CUR)
-        else:
-            out.write(chunk)
+    for chunk in iter(lambda: source.read(CHUNK_BYTES), b""):
+        for start in range(0, len(chunk), BLOCK_BYTES):
+            block = chunk[start:start + BLOCK_BYTES]
+            if block == bytes(len(block)):
+                out.seek(len(block), os.SEEK_CUR)
+            else:
+                out.write(block)
+    out.truncate()
 
 
 def empty_folder(path):

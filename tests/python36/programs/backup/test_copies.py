@@ -8,6 +8,7 @@ import subprocess
 import tarfile
 from pathlib import Path
 from typing import Any, Dict, Iterator, List, Optional
+from unittest import mock
 
 import mesos_copies
 import pytest
@@ -99,6 +100,16 @@ def test_zeros_take_no_room_and_stay_zeros() -> None:
     with open("copy", "wb") as out:
         write_sparse(io.BytesIO(content), out)
     assert (Path("copy").read_bytes() == content, os.stat("copy").st_blocks < 100) == (True, True)
+
+
+def test_a_preallocated_log_takes_few_reads_because_each_is_costly_in_a_tar_stream() -> None:
+    content = bytes((4 << 20) - 2) + b"transaction" + bytes(12 << 20)
+    source = mock.Mock(wraps=io.BytesIO(content))
+    with open("copy", "wb") as out:
+        write_sparse(source, out)
+    assert Path("copy").read_bytes() == content
+    assert os.stat("copy").st_blocks < 100
+    assert source.read.call_count < 20
 
 
 @pytest.mark.parametrize("live, changes", [("Zxid: 0x20", {}), ("Zxid: 0x1f", {}), ("", {"survivor": True})])
