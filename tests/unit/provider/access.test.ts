@@ -74,9 +74,9 @@ describe("a changed host that answers", () => {
         );
     });
 
-    test("needs no report during a restore, or if it is no load balancer", async () => {
-        const exporter = hostConfig("m1", { ...service, kind: "monitoring" });
-        await expect(waitWith([undefined], { ...prepared("m1"), config: exporter })).resolves.toBeUndefined();
+    test("needs no report during a restore, or if it is not a load balancer", async () => {
+        const prometheus = hostConfig("m1", { ...service, kind: "monitoring" });
+        await expect(waitWith([undefined], { ...prepared("m1"), config: prometheus })).resolves.toBeUndefined();
         updateRunContext({ purpose: "repair" });
         await expect(waitWith([STOPPED])).resolves.toBeUndefined();
     });
