@@ -1,5 +1,5 @@
 /** What a command tells the engine's program and plugins about a run. It travels in one private variable. */
-import type { JsonObject } from "./json";
+import type { Json, JsonObject } from "./json";
 
 /** A run that changes many hosts or apps, and writes the state only at its end. */
 export interface BulkRun {
@@ -24,6 +24,8 @@ export interface RunContext {
      * @default - an ordinary run
      */
     readonly purpose?: "repair" | "adopt" | "autoscale" | "review" | "recover";
+    /** A restore keeps what is deployed where `up` would ask for a choice. These values are from the state that it has begun with. */
+    readonly keptValues?: readonly { readonly path: readonly string[]; readonly keep: Json }[];
     /** What is renewed when it is due. @default - certificates and their authority */
     readonly renews?: "nothing" | "certificates";
     /** The command that has the site's lock. */

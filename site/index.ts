@@ -17,7 +17,9 @@ import { makePlan } from "./plan/site";
 import { readSiteFiles } from "./plan/siteFiles";
 import type { SitePlan } from "./plan/types";
 import { planWork, type WorkPlan, type WorkSources } from "./plan/work";
-import type { SiteConfig } from "./schema";
+import type { SiteConfig, SiteDeclaration } from "./schema";
+import { findChangedDefaults } from "./upgrade";
+import { describeChange } from "./upgrade/changedDefault";
 import { validateSite } from "./validate";
 import { checkPrerequisites } from "./workloads/prerequisites";
 import { workloads } from "./workloads/workload";
@@ -57,11 +59,25 @@ export function planSite(
     const faults = [...issues, ...(read?.issues ?? []), ...checkRehearsedState(site, readResources)];
     if (faults.length > 0) return { issues: faults };
     const resources = readResources();
+    const changes = findChangedDefaults({
+        site,
+        declared: config as SiteDeclaration,
+        hosts,
+        resources: resources ?? [],
+    });
+    const refused = changes.filter(({ harm }) => harm !== undefined);
+    if (refused.length > 0) return { issues: refused.map(describeChange) };
     const { site: chosen, kept, warnings: ofDefaults } = chooseDefaults(site, hosts, resources);
     const clashes = checkChosenPorts(chosen, hosts);
     if (clashes.length > 0) return { issues: clashes };
     const ofChanges = workloads.list().flatMap(({ checkDeployed }) => checkDeployed?.(chosen, resources ?? []) ?? []);
-    const allWarnings = [...warnings, ...(read?.warnings ?? []), ...ofDefaults, ...ofChanges];
+    const allWarnings = [
+        ...warnings,
+        ...(read?.warnings ?? []),
+        ...changes.map(describeChange),
+        ...ofDefaults,
+        ...ofChanges,
+    ];
     const place = chosen.openstack && readPlace(resources ?? []);
     const planned =
         place === undefined

@@ -6,6 +6,7 @@ import { findProjectFolder, isRelativePath, isSshFile, resolveLocalPath } from "
 import { isObject } from "../../common/json";
 import { formatCommand } from "../../common/commandText";
 import { type Issue, makeIssue } from "../../common/issue";
+import { readRunContext } from "../../common/runContext";
 import {
     formatIssues,
     type HostSetupPlan,
@@ -27,6 +28,7 @@ import { fitMesosLaunchers } from "../../site/plan/launchers";
 import { zookeeperSecret } from "../../site/plan/principals";
 import { listAllWork } from "../../site/plan/work";
 import type { SiteDeclaration } from "../../site/schema";
+import { listKeptValues, withKeptValues } from "../../site/upgrade";
 import { type GivenSecrets, isStackSecret, readStackSource, readStackValue, type StackSource } from "./stackConfig";
 import { warnOfIssues } from "./warnings";
 
@@ -87,6 +89,12 @@ function anchorFiles(config: unknown, root: string): unknown {
     return anchor(config);
 }
 
+function keepDeployed(config: unknown, state: StackState): unknown {
+    if (state.keepsDeployed !== true) return config;
+    const merged = withKeptValues(config, readRunContext().keptValues ?? []);
+    return withKeptValues(merged, listKeptValues(merged, state.resources() ?? []));
+}
+
 /** @throws {pulumi.RunError} with every error in the declaration */
 export function readSite({ declaration, secrets, state, addresses, locate: locateInProgram }: SiteSource): PlannedSite {
     const root = pulumi.getRootDirectory();
@@ -96,7 +104,8 @@ export function readSite({ declaration, secrets, state, addresses, locate: locat
     const locate = (issues: readonly Issue[]): readonly Issue[] =>
         locateInProgram?.(merged.locate(issues)) ?? source?.stack.locate(issues, source.file) ?? merged.locate(issues);
     if (merged.issues.length > 0) throw makeError(locate(merged.issues));
-    const result = planSite(expandHome(anchorFiles(merged.config, root), homedir()), state.resources, root, addresses);
+    const config = expandHome(anchorFiles(merged.config, root), homedir());
+    const result = planSite(keepDeployed(config, state), state.resources, root, addresses);
     if ("issues" in result) throw makeError(locate(result.issues));
     const secretIssues = checkGivenSecrets(result.plan.secrets, secrets.text);
     if (secretIssues.length > 0) throw makeError(secretIssues);

@@ -1,7 +1,7 @@
 /** The stack's state for the planner. */
 import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
-import { isRunFor } from "../../common/runContext";
+import { isRunFor, readRunContext } from "../../common/runContext";
 import type { ReadResources, StackState } from "../../site/deployed/state";
 import { exportOwnState, hasEngine, oncePerRun, readOwnResources } from "./ownState";
 import { type Scope, selectResources } from "./scope";
@@ -43,6 +43,7 @@ export function stateOf(scope: Scope | undefined, secrets: GivenSecrets): StackS
         resources: select(readResources),
         revealed: select(revealResources),
         isOutdated: isRunFor("repair"),
+        keepsDeployed: readRunContext().keptValues !== undefined || isRunFor("autoscale"),
         secret: secrets.text,
     };
 }

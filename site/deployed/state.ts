@@ -13,6 +13,8 @@ export interface StackState {
     readonly secret: (name: string) => string | undefined;
     /** It may hold what has been removed since, like that of a backup. @default false */
     readonly isOutdated?: boolean;
+    /** The run is not refused for a changed default: it keeps what is deployed. @default false */
+    readonly keepsDeployed?: boolean;
 }
 
 export const isWork = ({ type }: RecordedResource): boolean =>

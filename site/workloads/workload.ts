@@ -12,6 +12,7 @@ import type { Endpoint, HostSpec, PoolPlan, SchedulerPlan, SitePlan, WorkloadsPl
 import type { HostPort } from "../ports";
 import type { FieldClasses } from "../rehearsal/fieldClass";
 import type { SiteConfig, SiteDeclaration, WorkloadFields } from "../schema";
+import type { Finder } from "../upgrade/changedDefault";
 import type { Needs } from "./needs";
 import type { ReportedWork } from "./work";
 
@@ -76,6 +77,8 @@ export interface Workload extends WorkloadFields {
     ) => SiteConfig;
     /** The names of its earlier defaults whose values are deployed, in a state without a record of them. */
     readonly inferDefaults?: (resources: readonly RecordedResource[]) => readonly string[];
+    /** Its fields whose defaults differ from what is deployed. */
+    readonly findChangedDefaults?: Finder;
     /** Those of its services in a state, if the site may choose them. */
     readonly listDeployedPorts?: (resources: readonly RecordedResource[]) => readonly HostPort[];
     /** @returns warnings about the change from what is deployed */
