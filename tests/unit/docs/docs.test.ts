@@ -163,7 +163,7 @@ test("pages whose text has moved keep their addresses", () => {
     expect(links.flatMap((link) => deadLinks({ path: "README.md", text: `[](${link})` }))).toEqual([]);
 });
 
-/** `processes/components/releasedTypes` compiles that example. */
+/** `processes/components/types` compiles that example. */
 test("the README's program is the example's, apart from the gaps that it marks", () => {
     const squeeze = (text: string): string => text.replaceAll(/\s/g, "");
     const [sample, ...others] = blocks(readFileSync("README.md", "utf8")).filter(({ language }) => language === "ts");

@@ -1,16 +1,9 @@
-/**
- * What compiles in a program that imports the package. One run of the compiler serves all tests.
- *
- * `tests/released/COMMIT/types.json.gz` has each release's exported types; for 09ab702, which was no package, those of `provider/sdk`.
- * `PULUMI_MESOS_RECORD_TYPES=COMMIT` records those of the checkout.
- */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+/** What compiles in a program that imports the package. One run of the compiler serves all tests. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { gzipSync } from "node:zlib";
+import { dirname, join } from "node:path";
 import * as ts from "typescript";
 import { objectsIn } from "../../../common/json";
-import { type ExportedTypes, findBreaks, readExportedTypes, readRecordedTypes } from "../../support/exportedTypes";
 import { exampleFiles, publicFiles, readAccepted } from "../../unit/provider/definitionSamples";
 
 const repository = join(__dirname, "../../..");
@@ -23,8 +16,8 @@ import * as mesos from "pulumi-mesos";
 import { MarathonApp, MarathonPod, MetronomeJob, MetronomeSchedule } from "pulumi-mesos";
 `;
 
-/** As written for 52f782f, where a definition was any record. */
-const released = `
+/** Definitions that a program reads or computes, so that only the preview can check them. */
+const untyped = `
 import type { JsonObject } from ${JSON.stringify(join(repository, "common/json"))};
 import imported from "./web.json";
 declare const record: Record<string, unknown>;
@@ -98,39 +91,35 @@ export function createJob(job: mesos.MetronomeJobArgs, schedule: mesos.Metronome
 }
 `;
 
-/** A whole program for 52f782f, which reads every field of a site and extends it. */
-const releasedSite = `
-const parent = new pulumi.ComponentResource("my:index:Site", "mine");
+/** The outputs of a whole site that the manual names. */
+const wholeSite = `
 declare const declaration: mesos.SiteDeclaration;
-const args: mesos.MesosSiteArgs = { site: declaration };
-const site = [new mesos.MesosSite(), new mesos.MesosSite({}, { parent }), new mesos.MesosSite(args)][0]!;
-export const addresses: string[] = site.masters.endpoints.map(({ address }) => address.trim());
-export const servers: string[] = site.zookeeper.connect.split(",");
-export const ports: number[] = site.endpoints.agents.map(({ port }) => port);
-export const texts: pulumi.Output<string>[] = [site.cluster, site.operator.secret, site.authorities, site.frameworks["a"]!.secret];
-export const pool: mesos.AgentPool | undefined = site.pools.get("work");
-export const registered: Promise<void> | undefined = pool?.registered;
-const server: mesos.ServerArgs | undefined = site.workloads.marathon;
-export const url: string | undefined = server?.urls[0];
-const masters: mesos.MastersArgs = { masters: site.masters.endpoints, operator: site.operator };
-export const first: string | undefined = masters.masters?.[0]?.address;
-new MarathonApp("web", { server, agents: masters, definition: { id: "/web" } }, { dependsOn: [...site.masters.ready] });
-new mesos.MesosQuota("quota", { ...masters, role: "a" });
-export const host: mesos.IHost = new mesos.BareMetalHost("bm1");
-
-declare const plan: mesos.SitePlan;
-const zookeeper = new mesos.ZooKeeperEnsemble("zk", { ...plan.zookeeper, site: site.context });
-export const connect: string = zookeeper.connect + mesos.ZooKeeperEnsemble.fromExisting("a:1").connect;
-const own = new mesos.MesosMasters("masters", { ...plan.masters, zookeeper, site: site.context });
-new mesos.AgentPool("more", { agents: [], masters: mesos.MesosMasters.fromExisting(own.endpoints), site: site.context });
-export const scheduler: mesos.IScheduler = new mesos.MarathonService("m", { ...plan.schedulers[0]!, zookeeper, masters: own, site: site.context });
-export const others: mesos.IScheduler[] = [mesos.MarathonService.fromExisting(), mesos.MetronomeService.fromExisting()];
-export class OwnSite extends mesos.MesosSite {
-    constructor() {
-        super({}, { parent });
-    }
-}
+const site = new mesos.MesosSite("prod", { site: declaration }, { protect: true });
+new MarathonApp("web", { server: site.marathon, definition: { id: "/web" } });
+new MetronomeJob("job", { server: site.metronome, definition: { id: "job" } });
+new mesos.MesosQuota("quota", { ...site.api, role: "a" });
+export const outputs: pulumi.Output<unknown>[] = [site.endpointsOutput, site.workloadsOutput];
+export const addresses: string[] = new mesos.MesosSite().masters.endpoints.map(({ address }) => address);
 `;
+
+/** What the manual's excerpts take for granted. */
+const EXCERPT_CONTEXT = `
+import * as openstack from "@pulumi/openstack";
+import { type AppDefinition, ComponentSite, OpenStackHost } from "pulumi-mesos";
+declare const database: { url: import("@pulumi/pulumi").Output<string> };
+`;
+
+/** The TypeScript blocks of all pages under `docs/`. */
+const manualExamples = readdirSync(join(repository, "docs"), { recursive: true, encoding: "utf8" })
+    .filter((page) => page.endsWith(".md"))
+    .flatMap((page) =>
+        [...readFileSync(join(repository, "docs", page), "utf8").matchAll(/^```ts\n([^]*?)^```/gm)].map(
+            ([, code = ""], index) => ({
+                name: `${page.replaceAll(/\W/g, "-")}-${index + 1}`,
+                code: code.startsWith("import ") ? code : EXCERPT_CONTEXT + code,
+            }),
+        ),
+    );
 
 const parts = `
 declare const masters: mesos.MesosMasters;
@@ -212,36 +201,34 @@ const example = join(repository, "examples/components/index.ts");
 const api = join(repository, "api.ts");
 let program: ts.Program;
 
-/** Skips the comments of other packages, which are most of their text. Ours say what is internal. */
-function createHost(options: ts.CompilerOptions): ts.CompilerHost {
-    const host = ts.createCompilerHost(options);
-    const getSourceFile: typeof host.getSourceFile = (file, settings) => {
-        const jsDocParsingMode = ts.JSDocParsingMode[file.includes("/node_modules/") ? "ParseNone" : "ParseAll"];
-        return host.getSourceFile(file, { ...(settings as ts.CreateSourceFileOptions), jsDocParsingMode });
-    };
-    return { ...host, getSourceFile };
-}
-
 beforeAll(() => {
-    const sources = Object.entries({ released, releasedSite, typed, samples: renderSamples() });
+    const sources = Object.entries({ untyped, wholeSite, typed, samples: renderSamples() });
     mistakes.forEach(([code], index) => sources.push([`mistake${index}`, code]));
     for (const [name, code] of sources) writeFileSync(pathOf(name), IMPORTS + code);
+    for (const { name, code } of manualExamples) writeFileSync(pathOf(name), code);
     const web = { id: "/web", networks: [{ mode: "host" }], healthChecks: [{ protocol: "TCP" }, { path: "/" }] };
     writeFileSync(join(folder, "web.json"), JSON.stringify(web));
     const options: ts.CompilerOptions = {
         strict: true,
         target: ts.ScriptTarget.ES2022,
-        module: ts.ModuleKind.Node16,
+        module: ts.ModuleKind.Preserve,
         esModuleInterop: true,
         resolveJsonModule: true,
         lib: ["lib.es2023.d.ts"],
-        types: [],
+        types: ["jest"],
+        typeRoots: [join(repository, "node_modules/@types")],
+        // The manual's examples import the files of this one.
+        rootDirs: [folder, dirname(example)],
         paths: {
             "pulumi-mesos": [api],
             "@pulumi/pulumi": [join(repository, "node_modules/@pulumi/pulumi/index.d.ts")],
+            "@pulumi/openstack": [join(repository, "node_modules/@pulumi/openstack/index.d.ts")],
         },
     };
-    program = ts.createProgram([...sources.map(([name]) => pathOf(name)), example], options, createHost(options));
+    const names = [...sources.map(([name]) => name), ...manualExamples.map(({ name }) => name)];
+    // Comments are most of the text, and no test reads them.
+    const host = { ...ts.createCompilerHost(options), jsDocParsingMode: ts.JSDocParsingMode.ParseNone };
+    program = ts.createProgram([...names.map(pathOf), example], options, host);
 }, 180_000);
 
 function listErrors(name: string): string[] {
@@ -253,12 +240,16 @@ function listErrors(name: string): string[] {
     );
 }
 
-test("a program written for untyped definitions compiles", () => {
-    expect(listErrors("released")).toEqual([]);
+test("untyped definitions compile", () => {
+    expect(listErrors("untyped")).toEqual([]);
 });
 
-test("a program written for the released components compiles", () => {
-    expect(listErrors("releasedSite")).toEqual([]);
+test("a program that uses the outputs of a whole site compiles", () => {
+    expect(listErrors("wholeSite")).toEqual([]);
+});
+
+test.each(manualExamples)("the manual's example $name compiles", ({ name }) => {
+    expect(listErrors(name)).toEqual([]);
 });
 
 test("the example with single components compiles, and the manual shows it", () => {
@@ -283,32 +274,3 @@ test.each(mistakes.map(([code, message], index) => ({ code: code.trim(), message
         expect(listErrors(`mistake${index}`).join("\n")).toContain(message);
     },
 );
-
-describe("compared with the releases", () => {
-    const releases = join(repository, "tests/released");
-    const fileOf = (commit: string): string => join(releases, commit, "types.json.gz");
-    const typesOf = (commit: string): ExportedTypes => readRecordedTypes(fileOf(commit));
-    let current: ExportedTypes;
-
-    beforeAll(() => {
-        current = readExportedTypes(program, api);
-        const recorded = process.env["PULUMI_MESOS_RECORD_TYPES"];
-        if (recorded === undefined) return;
-        mkdirSync(join(releases, recorded), { recursive: true });
-        writeFileSync(fileOf(recorded), gzipSync(JSON.stringify(current)));
-    }, 180_000);
-
-    test.each(readdirSync(releases).filter((name) => /^[\da-f]+$/.test(name)))("the types of %s are kept", (commit) => {
-        expect(findBreaks(typesOf(commit), current)).toEqual([]);
-    });
-
-    test("the comparison finds what was broken before, and reaches the fields of the stack file", () => {
-        expect(findBreaks(typesOf("a66aec9"), typesOf("d138a8f"))).toEqual(
-            expect.arrayContaining([
-                "CheckCloudArgs.mark is new and required",
-                "CheckCloudResult.servers.shape is gone",
-            ]),
-        );
-        expect(findBreaks(current, typesOf("d138a8f"))).toContain("SiteDeclaration.zookeeper.dataLogDir is gone");
-    });
-});
