@@ -94,10 +94,10 @@ test.each(["compiled", "downloaded"])("a %s engine opens a site whose state name
 });
 
 test("an installed plugin mesos opens the state of an earlier one", async () => {
-    install("mesos", "1.2.0", "1.3.0");
+    install("mesos", "1.2.0", "2.0.0");
     writeFileSync(path("Pulumi.yaml"), "name: pulumi-mesos\n");
     stack.useProgram('new pulumi.CustomResource("mesos:index:GeneratedSecret", "s", {}, { version: "1.2.0" });');
     expect((await run(UP)).started).toEqual(["mesos 1.2.0"]);
     uninstall("mesos", "1.2.0");
-    expect((await run(REFRESH)).started).toEqual(["mesos 1.3.0"]);
+    expect((await run(REFRESH)).started).toEqual(["mesos 2.0.0"]);
 });
