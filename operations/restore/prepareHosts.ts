@@ -1,8 +1,9 @@
-/** What must precede data and services: restic, new secrets, certificates for new addresses, and setup steps, which may mount disks. */
+/** What must precede data and services: restic, new secrets, new and renewed certificates, and setup steps, which may mount disks. */
 import { qualifyName } from "../../site/deployed/record";
 import { listServices } from "../../site/plan/services";
 import { listSetupSections } from "../../site/plan/setup";
 import { findResource, type StackState } from "../../stack/pulumiStack";
+import { AUTHORITY, CERTIFICATE, hasValidAuthority, listExpiredCertificates } from "./expiredCertificates";
 import { type ReachableServices, selectTargets } from "./reachable";
 import type { RescueContext, RescueSite } from "../rescue/site";
 
@@ -35,18 +36,20 @@ export async function prepareHosts(
     const withSteps = new Set(listSetupSections(site.site).flatMap(({ hosts }) => hosts.filter(isChosen)));
     const tools = (site.plan.dataBackups ?? []).filter(({ host }) => isChosen(host));
     const hasNew = services.targets.length > services.recorded.length;
+    const needsCertificates = hasNew || (only === undefined && listExpiredCertificates(state.resources).length > 0);
     const newSecrets = listNewSecrets(site, state);
     // The restore of a whole site installs restic together with ZooKeeper.
     const needsTools = tools.length > 0 && only !== undefined;
-    if (withSteps.size === 0 && !hasNew && !needsTools && newSecrets.length === 0) return false;
+    if (withSteps.size === 0 && !needsCertificates && !needsTools && newSecrets.length === 0) return false;
     const inspected = listServices(site.plan).filter(
         (spec) => withSteps.has(spec.host) || tools.some(({ host }) => host === spec.host),
     );
-    const hasAuthority = state.resources.some(({ type }) => type === "mesos:index:CertificateAuthority");
+    // A valid authority takes no step of its own renewal here: hosts that are down would miss it.
+    const certificateTypes = hasValidAuthority(state.resources) ? [CERTIFICATE] : [AUTHORITY, CERTIFICATE];
     const targets = [
         patternFor(COMPONENTS, "**"),
         ...newSecrets,
-        ...(hasNew ? [patternFor(hasAuthority ? "mesos:index:Certificate" : "mesos:index:Certificate*", "*")] : []),
+        ...(needsCertificates ? certificateTypes.map((type) => patternFor(type, "*")) : []),
         ...Array.from(withSteps, (host) => patternFor("command:local:Command", `${host}/*`)),
         ...selectTargets(site, services.targets, tools),
     ];

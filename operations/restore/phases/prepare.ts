@@ -4,6 +4,7 @@ import { compareWithSite, type Comparison, type RestoredData } from "../catchUp/
 import { listHolds } from "../catchUp/holds";
 import { type MissingMachines, surveyMachines } from "../cloud/recoverMachines";
 import { DataRestore } from "../data/dataRestore";
+import { describeRenewal } from "../expiredCertificates";
 import { findChangedSecrets, readHostSecrets } from "../../rescue/hostSecrets";
 import { describeFacts } from "../../rescue/manifest";
 import { announceMove, moveToNewPlace } from "../place/newPlace";
@@ -166,8 +167,10 @@ export const prepareAllHosts: Phase = (run) => {
     const services = run.get("services");
     if (services.silentHosts.length > 0)
         context.progress.log(`unreachable, left for a later run: ${services.silentHosts.join(", ")}`);
+    const preparation = "run missing setup steps, and create missing secrets and certificates";
+    const renewal = describeRenewal(run.get("state").resources);
     return {
-        intent: "run missing setup steps, and create missing secrets and certificates",
+        intent: renewal === undefined ? preparation : `${preparation}; ${renewal}`,
         async apply() {
             const hasRunSteps = await prepareHosts(context, run.get("state"), services);
             if (!hasRunSteps || !hasCopies(run.get("plan"))) return;

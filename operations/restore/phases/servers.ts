@@ -2,6 +2,7 @@
 import { askTwice } from "../../../common/lookup";
 import { qualifyName } from "../../../site/deployed/record";
 import { controlHolds } from "../catchUp/holds";
+import { isExpiredAgent } from "../expiredCertificates";
 import { finishAll } from "../../rescue/finishAll";
 import { controlService, finishRestore, HostDownError, installCopy } from "../../rescue/hosts";
 import { formatAge } from "../../rescue/manifest";
@@ -113,11 +114,17 @@ async function repairMasters(run: RestoreRun): Promise<void> {
         );
 }
 
-/** Running agents still look for ZooKeeper at its old addresses, and must register before the schedulers ask for their tasks. */
+/**
+ * Running agents must register before the schedulers ask for their tasks. They cannot if they still look for ZooKeeper at its old
+ * addresses, or if their certificates have expired.
+ */
 async function redirectAgents(run: RestoreRun): Promise<void> {
     const { stack, progress } = run.context;
+    const { resources } = run.get("state");
     const stranded = new Set(
-        run.get("state").resources.flatMap(({ urn, inputs }) => (inputs?.["isStranded"] === true ? urn : [])),
+        resources
+            .filter((agent) => agent.inputs?.["isStranded"] === true || isExpiredAgent(agent))
+            .map(({ urn }) => urn),
     );
     const targets = run.get("services").recorded.filter((urn) => stranded.has(urn));
     if (targets.length > 0)

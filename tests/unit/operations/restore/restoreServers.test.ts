@@ -1,4 +1,5 @@
 /** In which order a restore stops, fills and starts the servers. failedRequests.test.ts does so on a whole simulated site. */
+import { makeAuthority } from "../../../../clients/x509/issue";
 import { UserError } from "../../../../common/errors";
 import { completeSurvey, surveyAgents } from "../../../../operations/restore/catchUp/agents";
 import { CatchUp } from "../../../../operations/restore/catchUp/catchUp";
@@ -72,6 +73,8 @@ interface Course {
     readonly replace?: boolean;
     /** Of a site with `backup.data`, firewalls and an agent that still looks for the old ZooKeeper. */
     readonly hasExtras?: boolean;
+    /** The certificate that a1 was last given, PEM. */
+    readonly agentCertificate?: string;
     readonly hasSchedulers?: boolean;
     readonly rehearsal?: object;
     readonly siteName?: string;
@@ -112,7 +115,13 @@ function prepare(course: Course): [RescueContext, RestoreOptions] {
     const resources = [
         { urn: urnOf("master-m1") },
         { urn: urnOf("marathon-m1"), inputs: {} },
-        ...["agent-a1", "agent-silent"].map((name) => ({ urn: urnOf(name), inputs: { isStranded: hasExtras } })),
+        ...["agent-a1", "agent-silent"].map((name) => ({
+            urn: urnOf(name),
+            inputs: {
+                isStranded: hasExtras,
+                files: { "/etc/mesos/agent-tls-certificate.pem": { content: course.agentCertificate } },
+            },
+        })),
     ];
     const data = {
         problems: [],
@@ -362,3 +371,19 @@ test.each<[Course, string[], RegExp]>([
     await previewRestore(...prepare(course));
     expect([steps.lines, log.join("\n")]).toEqual([expected, expect.stringMatching(text)]);
 });
+
+test.each([
+    [90, true],
+    [3650, false],
+])(
+    "a year after agents got certificates for %d days, they are renewed before they are awaited: %s",
+    async (days, isRenewed) => {
+        const { certificate } = await makeAuthority(
+            { organisation: "lab", name: "a1", days },
+            NOW_MS - 365 * 86_400_000,
+        );
+        await restore({ ...ALL_LOST, agentCertificate: certificate });
+        const before = steps.lines.slice(0, steps.lines.indexOf("await agents"));
+        expect(before.some((step) => step.includes("repair agent-a1"))).toBe(isRenewed);
+    },
+);
