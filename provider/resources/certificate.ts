@@ -26,7 +26,9 @@ function renewalReason(before: Properties, after: Properties, outputs: Propertie
     if (parseInputs(before).authority.certificate !== parseInputs(after).authority.certificate)
         return "another authority signs";
     if (findChanges(before, after).length > 0) return "its names have changed";
-    return `${daysUntil(endIn(outputs), now)} days are left of a lifetime of ${parseInputs(after).days} days`;
+    const daysLeft = daysUntil(endIn(outputs), now);
+    if (daysLeft < 0) return `it expired on ${endIn(outputs).slice(0, 10)}`;
+    return `${daysLeft} days are left of a lifetime of ${parseInputs(after).days} days`;
 }
 
 /** @param now milliseconds since 1970 */

@@ -33,6 +33,16 @@ const parseAuthority = (outputs: Properties): Authority => outputs as unknown as
 const createKeyPair = ({ organisation, days }: Inputs, number: number, now: number): Promise<KeyPair> =>
     makeAuthority({ organisation, name: `Site CA ${number}`, days }, now);
 
+async function createAuthority(inputs: Inputs, number: number, now: number): Promise<Authority> {
+    const pair = await createKeyPair(inputs, number, now);
+    return {
+        number,
+        ...pair,
+        notAfter: certificateExpiry(pair.certificate),
+        generation: inputs.generation,
+    };
+}
+
 async function takeStep(step: AuthorityStep, state: Authority, inputs: Inputs, now: number): Promise<Authority> {
     const { number, certificate, key, notAfter, generation, next } = state;
     const since = new Date(now).toISOString();
@@ -41,6 +51,7 @@ async function takeStep(step: AuthorityStep, state: Authority, inputs: Inputs, n
         const pair = await createKeyPair(inputs, number + 1, now);
         return { ...signing, number: number + 1, generation: inputs.generation, next: { ...pair, since } };
     }
+    if (step === "replace") return createAuthority(inputs, number + 1, now);
     if (step === "switch" && next !== undefined)
         return {
             number,
@@ -70,6 +81,7 @@ function describeStep(step: AuthorityStep, { notAfter, generation }: Authority, 
         prepare: `creates a new authority (${reason}), trusted beside the old one; the old one signs until the first up after ${overlapHours} h`,
         switch: `the new authority signs from now on, and every certificate is renewed; both are trusted until the first up after ${overlapHours} h`,
         drop: "the old authority is no longer trusted",
+        replace: `the authority expired on ${notAfter.slice(0, 10)}: a new one signs at once, and outside clients must trust it`,
     };
     return texts[step];
 }
@@ -78,7 +90,8 @@ function describeStep(step: AuthorityStep, { notAfter, generation }: Authority, 
 function previewOutputs(step: AuthorityStep, state: Authority, inputs: Inputs): Properties {
     const outputs = outputsOf(state, inputs);
     if (step === "keep") return outputs;
-    if (step === "switch") return { ...outputs, trusted: UNKNOWN, certificate: UNKNOWN, key: UNKNOWN };
+    if (step === "switch" || step === "replace")
+        return { ...outputs, trusted: UNKNOWN, certificate: UNKNOWN, key: UNKNOWN };
     return { ...outputs, trusted: UNKNOWN };
 }
 
@@ -106,10 +119,11 @@ export function certificateAuthorityType(now: () => number = Date.now): Resource
                 return { id: name, outputs: { ...properties, ...unknown }, secretOutputs };
             }
             const inputs = parseInputs(properties);
-            const pair = await createKeyPair(inputs, 1, now());
-            const { generation } = inputs;
-            const authority = { number: 1, ...pair, notAfter: certificateExpiry(pair.certificate), generation };
-            return { id: name, outputs: outputsOf(authority, inputs), secretOutputs };
+            return {
+                id: name,
+                outputs: outputsOf(await createAuthority(inputs, 1, now()), inputs),
+                secretOutputs,
+            };
         },
 
         async update(id, _before, properties, preview, context): Promise<State> {

@@ -130,7 +130,7 @@ export interface CertificateArgs {
     readonly organisation: string;
     /** Addresses and host names that it is valid for. */
     readonly names: readonly string[];
-    /** Its lifetime, days; it is renewed when a third is left. */
+    /** Its lifetime, days, but no longer than the authority's; it is renewed when a third is left. */
     readonly days: number;
 }
 

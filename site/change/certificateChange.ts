@@ -8,7 +8,8 @@ export const daysUntil = (until: string, now: number): number => Math.floor((Dat
 
 /**
  * Whether a certificate must be renewed: less than a third of its lifetime is left, or more than its whole lifetime, because it
- * was made when the stack file allowed more. A day is tolerated, because clocks differ.
+ * was made when the stack file allowed more. A certificate that may last as long as its authority is renewed if it ends earlier.
+ * A day is tolerated, because clocks differ.
  *
  * @param until end of the certificate, ISO 8601
  * @param now milliseconds since 1970
@@ -16,9 +17,11 @@ export const daysUntil = (until: string, now: number): number => Math.floor((Dat
  * @param limit end of the authority's own certificate, which no other one outlives
  */
 export function isDue(until: string, now: number, days: number, limit?: string): boolean {
-    const lifetimeMs = Math.min(days * dayMs, limit === undefined ? Infinity : Date.parse(limit) - now);
+    const limitMs = limit === undefined ? Infinity : Date.parse(limit) - now;
+    const lifetimeMs = Math.min(days * dayMs, limitMs);
     const leftMs = Date.parse(until) - now;
-    return leftMs < lifetimeMs / 3 || leftMs > lifetimeMs + dayMs;
+    const endsEarly = lifetimeMs === limitMs && leftMs < limitMs - dayMs;
+    return endsEarly || leftMs < lifetimeMs / 3 || leftMs > lifetimeMs + dayMs;
 }
 
 /**
@@ -49,9 +52,10 @@ export interface AuthorityState {
 
 /**
  * The next step of an authority. A new one is first trusted (`prepare`), then it signs (`switch`), and then the old one is no
- * longer trusted (`drop`). At any time, all clients trust the authorities that have signed the certificates in use.
+ * longer trusted (`drop`). At any time, all clients trust the authorities that have signed the certificates in use. An
+ * expired authority has no clients left to consider, so a new one takes over at once (`replace`).
  */
-export type AuthorityStep = "keep" | "prepare" | "switch" | "drop";
+export type AuthorityStep = "keep" | "prepare" | "switch" | "drop" | "replace";
 
 export interface DeclaredAuthority {
     /** Its lifetime. */
@@ -65,6 +69,7 @@ export interface DeclaredAuthority {
 }
 
 export function nextAuthorityStep(state: AuthorityState, declared: DeclaredAuthority, now: number): AuthorityStep {
+    if (Date.parse(state.notAfter) <= now) return "replace";
     const isOver = (since: string): boolean =>
         declared.paused !== true && now - Date.parse(since) >= declared.overlapHours * hourMs;
     if (state.next !== undefined) return isOver(state.next.since) ? "switch" : "keep";

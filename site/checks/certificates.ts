@@ -41,12 +41,21 @@ function readCertificates(pem: string, path: string, report: Report): X509Certif
 
 const formatDate = (date: string): string => new Date(date).toISOString().slice(0, 10);
 
-function checkValidity({ validFrom, validTo }: X509Certificate, path: string, report: Report): void {
+/** @param isForBrowsers no part of the site checks it, so its expiry must not stop a deployment or a restore */
+function checkValidity(
+    { validFrom, validTo }: X509Certificate,
+    path: string,
+    report: Report,
+    isForBrowsers = false,
+): void {
     const startMs = Date.parse(validFrom);
     const endMs = Date.parse(validTo);
-    if (endMs < Date.now())
-        report.addError("TLS_EXPIRED", path, `the certificate expired on ${formatDate(validTo)}`, { fix: "renew it" });
-    else if (endMs < Date.now() + warnDays((endMs - startMs) / dayMs) * dayMs)
+    if (endMs < Date.now()) {
+        const message = `the certificate expired on ${formatDate(validTo)}`;
+        report[isForBrowsers ? "addWarning" : "addError"]("TLS_EXPIRED", path, message, {
+            fix: "renew it",
+        });
+    } else if (endMs < Date.now() + warnDays((endMs - startMs) / dayMs) * dayMs)
         report.addWarning("TLS_EXPIRES", path, `the certificate expires on ${formatDate(validTo)}`, {
             fix: "renew it",
         });
@@ -108,7 +117,7 @@ const MIN_RSA_BITS = 2048;
 export function checkNamedCertificate(path: string, pem: string, report: Report): void {
     const [certificate] = readCertificates(pem, path, report);
     if (certificate === undefined) return;
-    checkValidity(certificate, path, report);
+    checkValidity(certificate, path, report, true);
     const { modulusLength = MIN_RSA_BITS } = certificate.publicKey.asymmetricKeyDetails ?? {};
     if (modulusLength < MIN_RSA_BITS)
         report.addError("TLS_CERTIFICATE", path, `its key has only ${modulusLength} bits, which HAProxy refuses`, {

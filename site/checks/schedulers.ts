@@ -94,10 +94,10 @@ function checkHttps(kind: Kind, { site, hosts }: CheckInput, report: Report): vo
         );
 }
 
-/** A certificate must fit into the last third of the authority's lifetime, when a new authority takes over. */
+/** A declared lifetime must fit into the last third of the authority's lifetime, when a new authority takes over. */
 function checkLifetimes({ certificates: { days, authority } }: SiteConfig, report: Report): void {
     const maximumDays = Math.floor(authority.days / 3);
-    if (days > maximumDays)
+    if (days !== undefined && days > maximumDays)
         report.addError("TLS_LIFE", "certificates.days", "a certificate could outlive the authority that signed it", {
             value: days,
             allowed: `up to ${maximumDays}, a third of certificates.authority.days`,

@@ -1,6 +1,7 @@
 /** Certificates: those that the site's own authority signs, and those that the stack file gives. */
 import { BALANCER_NAME, pageCertificateName } from "../../programs/pages/settings";
 import type { SiteConfig } from "../schema";
+import { BROWSER_DAYS } from "../schema/certificates";
 import { planBalancerTls } from "./balancerTls";
 import type { PlanContext } from "./context";
 import { managedFile } from "./files";
@@ -63,13 +64,22 @@ export function certificateKeySecrets(tls: SchedulerTls | undefined): SecretPlan
 type CertificatePlan = CertificatesPlan["servers"][number];
 type Hosts = Pick<PlanContext, "site" | "hosts">;
 
+/** Nothing revokes a certificate but a new authority, so by default it lasts as long as the authority. */
+const lifetimeDays = ({ certificates }: SiteConfig): number => certificates.days ?? certificates.authority.days;
+
 function planCertificate(
-    { certificates: { days } }: SiteConfig,
+    site: SiteConfig,
     kind: ServerKind,
     { name, address }: QuorumMember,
     furtherNames: readonly string[] = [],
 ): CertificatePlan {
-    return { name: certificateName(kind, name), names: [...new Set([address, name, ...furtherNames])], days };
+    // Only browsers and other outside clients check that of a load balancer, so its expiry stops no work.
+    const days = Math.min(lifetimeDays(site), kind === "balancer" ? BROWSER_DAYS : Infinity);
+    return {
+        name: certificateName(kind, name),
+        names: [...new Set([address, name, ...furtherNames])],
+        days,
+    };
 }
 
 /** @returns undefined if no server uses the site's own authority */
@@ -128,7 +138,7 @@ function balancerCertificates({ site, hosts }: Hosts): CertificatePlan[] {
 /** Each page has its own, and the load balancers have one with which they call the pages. */
 function pageCertificates({ site, hosts }: Hosts): CertificatePlan[] {
     if (site.pages === undefined) return [];
-    const { days } = site.certificates;
+    const days = lifetimeDays(site);
     const balancers = site.pages.domain === undefined ? [] : (site.loadBalancer?.hosts ?? []);
     return [
         ...listPlacedPages(site).flatMap((page) =>

@@ -92,15 +92,18 @@ export const balancerTlsSchema = z
         "Serve apps by HTTPS too, with the certificate for the name that the client asks for (SNI). Default: no TLS, unless JupyterLab uses it.",
     );
 
+/** The longest lifetime that Apple's systems accept, even from a private authority. */
+export const BROWSER_DAYS = 825;
+
 export const certificatesSchema = z
     .strictObject({
         days: z
             .int()
             .min(1)
-            .max(825)
-            .default(90)
+            .max(BROWSER_DAYS)
+            .optional()
             .describe(
-                "Lifetime of a server's certificate, in days. `pulumi-mesos up` renews it when less than a third is left.",
+                `Lifetime of a server's certificate, in days. \`pulumi-mesos up\` renews it when less than a third is left; without that, the site stops when it expires. Default: as long as the authority, and ${BROWSER_DAYS} for the certificate that load balancers present to browsers.`,
             ),
         authority: z
             .strictObject({

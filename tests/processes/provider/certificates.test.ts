@@ -229,6 +229,15 @@ test("a new generation creates a new authority, and no certificate outlives its 
     expect(await server.up(serverInputs(short))).toBe(false);
 });
 
+test("one run replaces an expired authority and its certificates", async () => {
+    const { authority, server } = await site();
+    now += 3651 * DAY;
+    expect([await authority.up(authorityInputs()), await server.up(serverInputs(authority))]).toEqual([true, true]);
+    expect(parseCertificates(authority.outputs["trusted"] ?? "")).toHaveLength(1);
+    expect(trusts(authority.outputs["trusted"] ?? "", server.outputs["certificate"] ?? "")).toBe(true);
+    expect([await authority.up(authorityInputs()), await server.up(serverInputs(authority))]).toEqual([false, false]);
+});
+
 test("all invalid inputs are reported together", async () => {
     const context: Context = { urn: "", name: "", log: () => undefined };
     expect(await certificateType().check({ names: [], days: 0.5 }, undefined, context)).toHaveLength(2);

@@ -14,6 +14,8 @@ test.each<[string, number, number, number | undefined, boolean]>([
     ["one of before the life was made shorter", 90, 30, undefined, true],
     ["made by a machine whose clock is ahead", 90.9, 90, undefined, false],
     ["as long as its authority, which ends soon: another would end then too", 9, 90, 9, false],
+    ["one that ends before its authority, although it may last as long", 2000, 3650, 3000, true],
+    ["one that ends with its authority", 1000, 3650, 1000, false],
     ["its authority lives on for a while", 9, 90, 60, true],
 ])("renewal: %s", (_, left, days, limit, expected) => {
     expect(isDue(inDays(left), now, days, limit === undefined ? undefined : inDays(limit))).toBe(expected);
@@ -39,6 +41,7 @@ const old: AuthorityState = { ...state, notAfter: inDays(1200) };
 test.each<[string, AuthorityState, Partial<typeof wanted>, string]>([
     ["with much of its life left", state, {}, "keep"],
     ["with less than a third", old, {}, "prepare"],
+    ["when it has expired", { ...state, notAfter: inDays(-1), next: { since: inDays(0) } }, {}, "replace"],
     ["when another is asked for", state, { generation: 2 }, "prepare"],
     ["while the next one is new", { ...old, next: { since: inDays(-0.9) } }, {}, "keep"],
     ["when everybody has had time to trust the next one", { ...old, next: { since: inDays(-1) } }, {}, "switch"],

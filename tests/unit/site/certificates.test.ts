@@ -1,5 +1,5 @@
 /** HTTPS of Marathon and Metronome: files on hosts, and errors. */
-import { checkServerCertificate, findKeyFault } from "../../../site/checks/certificates";
+import { checkNamedCertificate, checkServerCertificate, findKeyFault } from "../../../site/checks/certificates";
 import { withAuthorities } from "../../../site/plan/certificates";
 import { Report } from "../../../site/checks/report";
 import { Authority } from "../../fakes/authority";
@@ -129,14 +129,14 @@ describe("with the site's own authority", () => {
                 {
                     name: "marathon-bm1",
                     names: ["10.0.0.1", "bm1", "marathon.mesos", "marathon.example.org"],
-                    days: 90,
+                    days: 3650,
                 },
                 {
                     name: "marathon-bm2",
                     names: ["10.0.0.2", "bm2", "marathon.mesos", "marathon.example.org"],
-                    days: 90,
+                    days: 3650,
                 },
-                { name: "metronome-bm2", names: ["10.0.0.2", "bm2", "metronome.mesos"], days: 90 },
+                { name: "metronome-bm2", names: ["10.0.0.2", "bm2", "metronome.mesos"], days: 3650 },
             ],
         });
         const [marathon] = plan.schedulers;
@@ -280,6 +280,11 @@ test("refuses certificates that have expired or are not yet valid, and accepts i
         expect(codes(signed.certificate, site.ca).sort()).toEqual(expected.sort());
     }
     jest.restoreAllMocks();
+    // No part of the site checks a load balancer's certificate, so its expiry must not stop a restore.
+    jest.spyOn(Date, "now").mockReturnValue(now + 40 * DAY_MS);
+    const ofBalancer = new Report();
+    checkNamedCertificate("web", signed.certificate, ofBalancer);
+    expect([ofBalancer.errors, ofBalancer.warnings]).toMatchObject([[], [{ code: "TLS_EXPIRED" }]]);
     // A month is its life: a week before its end it is worth a word.
     for (const [days, expected] of [
         [21, []],
