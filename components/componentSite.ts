@@ -48,9 +48,7 @@ export class ComponentSite {
             throw new pulumi.RunError(
                 `ComponentSite "${name}" does not take \`${misplaced}\`\n  fix: declare them as components, or use MesosSite`,
             );
-        const draft = new SiteDraft(name, opts);
-        drafts.set(this, draft);
-        draft.addSettings(args, `ComponentSite "${name}"`);
+        drafts.set(this, new SiteDraft(name, args, opts));
     }
 
     /**

@@ -6,17 +6,15 @@ import type { SitePlan } from "../site";
 import { operatorPrincipal } from "../site/plan/principals";
 import type { SiteDeclaration } from "../site/schema";
 import type { IMesosMasters } from "./mesos/masters";
-import type { AgentPool } from "./releasedForms";
 import { countAsChild, withDependencies } from "./shared/outputs";
 import type { IScheduler } from "./shared/schedulerService";
 import { applyScope, createScope, enterScope, inheritScope, type Scope } from "./shared/scope";
-import type { SiteContext } from "./shared/serviceHost";
 import { readStackValue } from "./shared/stackConfig";
 import { type SecretInputs, SiteInputs, type WithInputs } from "./site/inputs";
 import type { Origins } from "./site/inspector";
 import { requireBeforeEnd } from "./site/programEnd";
 import { createProgramSite, type ProgramSite, recordSite, SiteOutputs } from "./site/programSite";
-import type { Site } from "./site/site";
+import type { Pool, Site } from "./site/site";
 import { wholeLayout } from "./site/wholeLayout";
 import type { WorkloadOutputs } from "./workload";
 import type { IZooKeeperEnsemble } from "./zookeeper/ensemble";
@@ -83,7 +81,7 @@ export class MesosSite extends pulumi.ComponentResource {
     /** Secrets of the frameworks, by principal. */
     public readonly frameworks: Readonly<Record<string, { readonly secret: pulumi.Output<string> }>>;
 
-    readonly #site: Site<AgentPool> | undefined;
+    readonly #site: Site | undefined;
     readonly #created: Promise<ProgramSite>;
     readonly #outputs: SiteOutputs;
 
@@ -199,16 +197,11 @@ export class MesosSite extends pulumi.ComponentResource {
     }
 
     /** By name. */
-    public get pools(): ReadonlyMap<string, AgentPool> {
+    public get pools(): ReadonlyMap<string, Pool> {
         return this.requireSite("pools", "put the whole site in `dependsOn`").pools;
     }
 
-    /** What further components need that are created from a plan. */
-    public get context(): SiteContext {
-        return this.requireSite("context", "add to the site's declaration").context;
-    }
-
-    private requireSite(field: string, fix: string): Site<AgentPool> {
+    private requireSite(field: string, fix: string): Site {
         if (this.#site !== undefined) return this.#site;
         throw new pulumi.RunError(
             `\`${field}\` is not known before the site's Outputs and assigned addresses are\n  fix: ${fix}`,

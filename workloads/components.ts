@@ -7,5 +7,12 @@ import { createDds } from "./dds/component";
 import { createWorkQueue } from "./workQueue/component";
 import ".";
 
+// The package's types reach the workloads' fields of the declaration through these.
+export type * from "./analysis/types";
+export type * from "./builds/types";
+export type * from "./campaigns/types";
+export type * from "./dds/types";
+export type * from "./workQueue/types";
+
 // Each after those whose components it uses.
 workloadComponents.register(() => [createDds, createAnalysis, createWorkQueue, createCampaigns, createBuilds]);

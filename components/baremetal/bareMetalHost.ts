@@ -30,15 +30,14 @@ export class BareMetalHost implements DeclaredHost {
     public readonly dependsOn: readonly pulumi.Resource[];
     public readonly declaration: DeclaredHost["declaration"];
 
-    /** @param args may be left out for a host of a `SiteContext`, whose plan has its address */
     public constructor(
         public readonly name: string,
-        args?: BareMetalHostArgs,
+        args: BareMetalHostArgs,
         { dependsOn = [], protect }: BareMetalHostOptions = {},
     ) {
         this.dependsOn = dependsOn;
-        const fields = { ...hostFields("bareMetal", args ?? {}), site: undefined, protect };
-        this.declaration = { title: `BareMetalHost "${name}"`, fields, bastion: args?.bastion };
-        if (args?.site !== undefined) draftOf(args.site).addHost(this);
+        const fields = { ...hostFields("bareMetal", args), site: undefined, protect };
+        this.declaration = { title: `BareMetalHost "${name}"`, fields, bastion: args.bastion };
+        if (args.site !== undefined) draftOf(args.site).addHost(this);
     }
 }

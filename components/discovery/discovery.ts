@@ -8,12 +8,7 @@ export type LoadBalancerSettings = PartArgs<SiteDeclaration["loadBalancer"]>;
 /** HAProxy, configured from the labels of Marathon apps. */
 export class LoadBalancer extends SitePart {
     public constructor(name: string, args: LoadBalancerSettings, opts?: pulumi.ComponentResourceOptions) {
-        super(
-            { type: "discovery:LoadBalancer", path: ["loadBalancer"], place: (hosts) => ({ hosts }) },
-            name,
-            args,
-            opts,
-        );
+        super({ path: ["loadBalancer"], place: (hosts) => ({ hosts }) }, name, args, opts);
     }
 }
 
@@ -23,6 +18,6 @@ export type DiscoverySettings = PartArgs<SiteDeclaration["discovery"]>;
 /** Name servers that resolve apps and the leading master. */
 export class Discovery extends SitePart {
     public constructor(name: string, args: DiscoverySettings, opts?: pulumi.ComponentResourceOptions) {
-        super({ type: "discovery:Discovery", path: ["discovery"], place: (hosts) => ({ hosts }) }, name, args, opts);
+        super({ path: ["discovery"], place: (hosts) => ({ hosts }) }, name, args, opts);
     }
 }

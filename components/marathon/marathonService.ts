@@ -9,12 +9,7 @@ export type MarathonSettings = PartArgs<SiteDeclaration["marathon"]>;
 /** Marathon on the site's hosts, whose principal must be in the site's `frameworks`. Its tasks keep running when it restarts. */
 export class MarathonService extends SitePart {
     public constructor(name: string, args: MarathonSettings, opts?: pulumi.ComponentResourceOptions) {
-        super(
-            { type: "marathon:MarathonService", path: ["marathon"], place: (members) => ({ members }) },
-            name,
-            args,
-            opts,
-        );
+        super({ path: ["marathon"], place: (members) => ({ members }) }, name, args, opts);
     }
 
     /** The argument `server` of apps, pods and groups, which then wait for Marathon. */

@@ -10,7 +10,6 @@ export class AgentPool extends SitePart {
     public constructor(name: string, args: PoolSettings, opts?: pulumi.ComponentResourceOptions) {
         super(
             {
-                type: "mesos:AgentPool",
                 path: ["pools", name],
                 place: (hosts) => ({ hosts }),
                 // The SDK waits for outputs, but not for resources that a large pool has yet to register.

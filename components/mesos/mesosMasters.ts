@@ -9,7 +9,7 @@ export type MastersSettings = PartArgs<SiteDeclaration["masters"]>;
 /** Mesos masters with one replicated log, on an odd number of hosts. */
 export class MesosMasters extends SitePart {
     public constructor(name: string, args: MastersSettings, opts?: pulumi.ComponentResourceOptions) {
-        super({ type: "mesos:MesosMasters", path: ["masters"], place: (members) => ({ members }) }, name, args, opts);
+        super({ path: ["masters"], place: (members) => ({ members }) }, name, args, opts);
     }
 
     /** The operator API with its credential, when the masters serve: `new MesosQuota("q", { ...masters.api, role })`. */

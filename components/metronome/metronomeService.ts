@@ -9,12 +9,7 @@ export type MetronomeSettings = PartArgs<SiteDeclaration["metronome"]>;
 /** Metronome on the site's hosts, whose principal must be in the site's `frameworks`. Running jobs continue when it restarts. */
 export class MetronomeService extends SitePart {
     public constructor(name: string, args: MetronomeSettings, opts?: pulumi.ComponentResourceOptions) {
-        super(
-            { type: "metronome:MetronomeService", path: ["metronome"], place: (members) => ({ members }) },
-            name,
-            args,
-            opts,
-        );
+        super({ path: ["metronome"], place: (members) => ({ members }) }, name, args, opts);
     }
 
     /** The argument `server` of jobs and schedules, which then wait for Metronome. */

@@ -8,6 +8,6 @@ export type MonitoringSettings = PartArgs<SiteDeclaration["monitoring"]>;
 /** Prometheus with the site's alert rules on `hosts`, and the node exporter on every host of the site. */
 export class Monitoring extends SitePart {
     public constructor(name: string, args: MonitoringSettings, opts?: pulumi.ComponentResourceOptions) {
-        super({ type: "monitoring:Monitoring", path: ["monitoring"], place: (hosts) => ({ hosts }) }, name, args, opts);
+        super({ path: ["monitoring"], place: (hosts) => ({ hosts }) }, name, args, opts);
     }
 }

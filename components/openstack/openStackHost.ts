@@ -5,23 +5,17 @@ import { type DeclaredHost, hostFields } from "../shared/host";
 import { withDependencies } from "../shared/outputs";
 import { inheritScope } from "../shared/scope";
 import type { WithInputs } from "../site/inputs";
-import { waitForProgramEnd } from "../site/programEnd";
 import type { ProgramSite } from "../site/programSite";
 import type { VirtualMachine } from "./virtualMachine";
 
 type Entry = Extract<NonNullable<SiteDeclaration["hosts"]>[string], { kind: "openstack" }>;
 
-/** The section [`openstack`](../../docs/reference.md#openstack): projects, networks, failure domains, images and key pairs. */
-export type OpenStackDeclaration = WithInputs<NonNullable<SiteDeclaration["openstack"]>>;
-
 /** The fields of an entry under [`hosts`](../../docs/reference.md#hostsname-kind-openstack). */
 export interface OpenStackHostArgs extends WithInputs<Omit<Entry, "kind" | "protect" | "address">> {
-    /** With it, the host's project uses the OpenStack provider of the options, if they have one. */
-    readonly site?: ComponentSite;
+    /** The host's project uses the OpenStack provider of the options, if they have one. */
+    readonly site: ComponentSite;
     /** @default - OpenStack assigns one */
     readonly address?: pulumi.Input<string>;
-    /** For a host without `site`: the same for all hosts of a site. */
-    readonly openstack?: OpenStackDeclaration;
     /** The host that it is reached through. @default - as `ssh` says */
     readonly bastion?: DeclaredHost;
 }
@@ -33,13 +27,14 @@ export interface OpenStackHostArgs extends WithInputs<Omit<Entry, "kind" | "prot
 export class OpenStackHost extends pulumi.ComponentResource implements DeclaredHost {
     public readonly dependsOn = [];
     readonly #declaration: DeclaredHost["declaration"];
-    #created: Promise<unknown> | undefined;
+    readonly #created: Promise<ProgramSite>;
 
     public constructor(
         public readonly name: string,
-        { site, openstack, ...args }: OpenStackHostArgs,
+        { site, ...args }: OpenStackHostArgs,
         opts: pulumi.ComponentResourceOptions = {},
     ) {
+        const draft = draftOf(site);
         super(
             "pulumi-mesos:openstack:OpenStackHost",
             name,
@@ -47,11 +42,9 @@ export class OpenStackHost extends pulumi.ComponentResource implements DeclaredH
             pulumi.mergeOptions(opts, { transformations: [inheritScope] }),
         );
         const fields = { ...hostFields("openstack", args), protect: opts.protect };
-        // Released versions, which have no `site`, ignored providers. A change of provider may replace a machine.
-        const provider = site && this.getProvider("openstack:compute/instance:Instance");
-        this.#declaration = { title: `OpenStackHost "${name}"`, fields, openstack, bastion: args.bastion, provider };
-        if (site === undefined) return;
-        const draft = draftOf(site);
+        const provider = this.getProvider("openstack:compute/instance:Instance");
+        this.#declaration = { title: `OpenStackHost "${name}"`, fields, bastion: args.bastion, provider };
+        this.#created = draft.created;
         draft.addHost(this);
         this.registerOutputs(
             draft.outputs.describe(() => ({ assignedAddress: this.read((machine) => machine.assignedAddress) })),
@@ -68,11 +61,10 @@ export class OpenStackHost extends pulumi.ComponentResource implements DeclaredH
 
     /** @throws {pulumi.RunError} if another site has it */
     public join(created: Promise<unknown>): void {
-        if (this.#created !== undefined)
+        if (created !== this.#created)
             throw new pulumi.RunError(
                 `${this.declaration.title} is in two sites\n  fix: give each site its own machines`,
             );
-        this.#created = created;
     }
 
     /** Nova's id, when the machine has booted. */
@@ -101,24 +93,16 @@ export class OpenStackHost extends pulumi.ComponentResource implements DeclaredH
     }
 
     private read<T>(select: (machine: VirtualMachine) => pulumi.Input<T>): pulumi.Output<T> {
-        const value = this.waitForSite().then(({ site, inputs }) =>
+        const value = this.#created.then(({ site, inputs }) =>
             inputs.tie(site.tie(select(site.context.hosts.get(this.name) as VirtualMachine))),
         );
         return pulumi.output(value) as pulumi.Output<T>;
     }
 
-    private async waitForSite(): Promise<ProgramSite> {
-        // Its site may be declared right after it.
-        await Promise.resolve();
-        if (this.#created === undefined) await waitForProgramEnd();
-        if (this.#created !== undefined) return this.#created as Promise<ProgramSite>;
-        throw new pulumi.RunError(
-            `${this.declaration.title} belongs to no site\n  fix: pass a ComponentSite as \`site\``,
-        );
-    }
-
     protected override async initialize(): Promise<void> {
-        await this.waitForSite().catch((error: unknown) => {
+        // It is called before the constructor has finished.
+        await Promise.resolve();
+        await this.#created.catch((error: unknown) => {
             if (!pulumi.log.hasErrors()) throw error;
         });
     }

@@ -27,8 +27,6 @@ export interface DeclaredHost extends IHost {
         readonly title: string;
         /** Its entry under `hosts`. */
         readonly fields: object;
-        /** The site's section `openstack`. @default - it is a registered host */
-        readonly openstack?: object;
         readonly bastion?: DeclaredHost;
         /** Of its project in OpenStack. @default - the site creates one */
         readonly provider?: pulumi.ProviderResource;

@@ -27,7 +27,7 @@ import { readRecorded, stateOf } from "../shared/stackState";
 import { guardVolumes } from "../shared/volumeGuard";
 import { checkIdentity } from "./identity";
 import { MissingAddresses } from "./missingAddresses";
-import { type Layout, type Pool, type PreparedSite, Site } from "./site";
+import { type Layout, type PreparedSite, Site } from "./site";
 
 type Plans = Pick<PreparedSite, "site" | "plan" | "work" | "setup">;
 
@@ -39,7 +39,7 @@ function completePlans(site: PlannedSite, { hosts, fates }: Membership, { work, 
 
 function openCloud(
     { site, plan }: Plans,
-    layout: Layout<Pool>,
+    layout: Layout,
     checkVolumes: PreparedSite["checkVolumes"],
 ): SiteCloud | undefined {
     if (plan.openstack === undefined) return undefined;
@@ -69,7 +69,7 @@ function remindOfBackup({ site: { backup, rehearsal } }: PlannedSite): void {
 }
 
 /** Keeps placeholders out of the inputs of all the site's resources. */
-function tieInputs<P extends Pool>(layout: Layout<P>, { tie }: MissingAddresses): Layout<P> {
+function tieInputs(layout: Layout, { tie }: MissingAddresses): Layout {
     const scope = findScope(layout.owner);
     if (scope !== undefined) {
         const tieOutputs = scope.tie;
@@ -96,10 +96,7 @@ export function keepMessage(error: unknown): never {
  * site is planned again if one is new
  * @throws {pulumi.RunError} with every error in the declaration, before any resource is registered
  */
-export function createSite<P extends Pool>(
-    source: Omit<SiteSource, "state">,
-    given: Layout<P>,
-): Site<P> | Promise<Site<P>> {
+export function createSite(source: Omit<SiteSource, "state">, given: Layout): Site | Promise<Site> {
     requirePlugin();
     const scope = findScope(given.owner);
     const state = stateOf(scope, source.secrets);
@@ -111,7 +108,7 @@ export function createSite<P extends Pool>(
     requireSecrets(site.plan, declared.work, source.secrets);
     requireOwnKeys(site);
     remindOfBackup(site);
-    const registerWith = (hosts: Membership): Site<P> | Promise<Site<P>> =>
+    const registerWith = (hosts: Membership): Site | Promise<Site> =>
         registerSite(completePlans(site, hosts, declared), given, (addresses) =>
             completePlans(readSite({ ...source, state, addresses }), hosts),
         );
@@ -119,11 +116,11 @@ export function createSite<P extends Pool>(
     return reviewed === undefined ? registerWith({ hosts: members }) : reviewed.then(registerWith).catch(keepMessage);
 }
 
-function registerSite<P extends Pool>(
+function registerSite(
     draft: Plans,
-    given: Layout<P>,
+    given: Layout,
     planAgain: (addresses: SiteSource["addresses"]) => Plans,
-): Site<P> | Promise<Site<P>> {
+): Site | Promise<Site> {
     const { site } = draft;
     const missing = new MissingAddresses();
     const isWaiting = listAssigned(draft.plan.openstack).length > 0;
@@ -141,7 +138,7 @@ function registerSite<P extends Pool>(
     const checkRemovals = guardRemovals(run, layout.owner, guardVolumes(draft.plan, layout.owner));
     const checkVolumes = guardPackages(run, layout.owner, warnAboutLostWork(run, layout.owner, checkRemovals));
     const cloud = openCloud(draft, layout, checkVolumes);
-    const register = (plans: Plans): Site<P> => new Site({ ...plans, cloud, checkVolumes, missing }, layout);
+    const register = (plans: Plans): Site => new Site({ ...plans, cloud, checkVolumes, missing }, layout);
     if (cloud === undefined || !isWaiting) return register(draft);
     layout.releaseOwner?.();
     return cloud

@@ -4,9 +4,8 @@
  * The parts of a site depend on each other in both directions: ZooKeeper must admit Marathon, and agents must know it to drain.
  * So the site is planned as a whole, when the program has declared its components and their Outputs are resolved.
  */
-import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
-import { asObject } from "../../common/json";
+import { asObject, omitUndefined } from "../../common/json";
 import { formatPath } from "../../site/fieldPath";
 import { agentPrincipal, operatorPrincipal, principalSecret } from "../../site/plan/principals";
 import { createAgents } from "../mesos/agents";
@@ -18,14 +17,15 @@ import { createScheduler } from "../shared/schedulerService";
 import { createScope, enterScope, type Scope } from "../shared/scope";
 import { createServices } from "../shared/serviceGroup";
 import { createEnsemble } from "../zookeeper/ensemble";
-import { SiteInputs } from "./inputs";
+import { type SecretInputs, SiteInputs } from "./inputs";
+import type { partTypes } from "./partTypes";
 import { requireBeforeEnd, waitForProgramEnd } from "./programEnd";
 import { createProgramSite, type ProgramSite, SiteOutputs } from "./programSite";
-import type { Layout, Pool } from "./site";
+import type { Layout } from "./site";
 import { keepMessage } from "./createSite";
 
 /** The sections of a stack file that are components in a program. */
-export type Section = "zookeeper" | "masters" | "marathon" | "metronome" | "monitoring" | "loadBalancer" | "discovery";
+export type Section = Exclude<keyof typeof partTypes, "pools">;
 
 export type PartPath = readonly [Section] | readonly ["pools", string];
 
@@ -38,16 +38,15 @@ const toClusterName = (name: string): string =>
 export class SiteDraft {
     public readonly created: Promise<ProgramSite>;
     public readonly outputs: SiteOutputs;
-    public defaultCluster: string;
     private readonly scope: Scope;
     /** All but hosts and pools. */
-    private readonly fields: Record<string, unknown> = {};
+    private readonly fields: Record<string, unknown>;
     private readonly pools: Record<string, unknown> = {};
     private readonly hosts = new Map<string, DeclaredHost>();
-    private readonly givenSecrets: Record<string, pulumi.Input<string>> = {};
+    private readonly givenSecrets: Record<string, pulumi.Input<string>>;
     /** By the path of their section in the declaration. */
     private readonly parts = new Map<string, pulumi.Resource>();
-    private readonly origins: Record<string, string> = {};
+    private readonly origins: Record<string, string>;
     private readonly delays: Promise<unknown>[] = [waitForProgramEnd()];
     private isClosed = false;
     private releaseOwner: (() => void) | undefined;
@@ -55,10 +54,13 @@ export class SiteDraft {
     /** @param name the prefix of all resource names */
     public constructor(
         private readonly name: string,
+        { givenSecrets, ...settings }: { readonly givenSecrets?: SecretInputs },
         opts: pulumi.ResourceOptions,
     ) {
+        this.fields = omitUndefined(settings);
+        this.givenSecrets = { ...givenSecrets };
+        this.origins = { "": `ComponentSite "${name}"` };
         this.scope = createScope(name, opts);
-        this.defaultCluster = name;
         this.created = requireBeforeEnd(name, this.create()).catch(keepMessage);
         this.outputs = new SiteOutputs(this.created);
     }
@@ -110,25 +112,6 @@ export class SiteDraft {
         else this.fields[key] = fields;
     }
 
-    /** Errors about settings that are missing name the last `title`. */
-    public addSettings(settings: object, title: string): void {
-        this.origins[""] = title;
-        for (const [key, value] of Object.entries(settings))
-            if (key === "givenSecrets") Object.assign(this.givenSecrets, value);
-            else this.addSetting(key, value, title);
-    }
-
-    private addSetting(key: string, value: unknown, title: string): void {
-        if (value === undefined) return;
-        const present = this.fields[key];
-        if (present !== undefined && !isDeepStrictEqual(present, value))
-            throw new pulumi.RunError(
-                `${title} and ${this.origins[key] ?? ""} have different values for \`${key}\`, which applies to their whole site\n  fix: give both the same value`,
-            );
-        this.fields[key] = value;
-        this.origins[key] = title;
-    }
-
     public addHost(host: DeclaredHost): void {
         const present = this.hosts.get(host.name);
         if (present === host) return;
@@ -136,11 +119,10 @@ export class SiteDraft {
             throw new pulumi.RunError(
                 `the site has two hosts called ${host.name}\n  fix: declare the host once and pass it to every component, or rename one`,
             );
-        const { title, openstack, bastion } = host.declaration;
+        const { title, bastion } = host.declaration;
         this.requireOpen(title);
         this.hosts.set(host.name, host);
         this.origins[formatPath(["hosts", host.name])] = title;
-        this.addSetting("openstack", openstack, title);
         if (host.component !== undefined) enterScope(host.component, this.scope);
         host.join?.(this.created);
         if (bastion !== undefined) this.addHost(bastion);
@@ -155,7 +137,7 @@ export class SiteDraft {
             throw new pulumi.RunError("the site was not planned, because the program has failed");
         const ensemble = this.requireEnsemble();
         if (!this.hasMasters) this.assumeMasters();
-        const cluster = (this.fields["cluster"] ?? toClusterName(this.defaultCluster)) as pulumi.Input<string>;
+        const cluster = (this.fields["cluster"] ?? toClusterName(this.name)) as pulumi.Input<string>;
         const hosts = Object.fromEntries([...this.hosts].map(([name, { declaration }]) => [name, declaration.fields]));
         const cloud = await completeCloud(this.fields["openstack"], [...this.hosts.values()], cluster);
         const declaration = {
@@ -186,14 +168,14 @@ export class SiteDraft {
             this.givenSecrets[principalSecret(principal)] = "unused";
     }
 
-    private createLayout(owner: pulumi.Resource): Layout<Pool> {
+    private createLayout(owner: pulumi.Resource): Layout {
         const componentOf = (path: string): pulumi.Resource => this.parts.get(path) ?? owner;
         return {
             owner,
             releaseOwner: this.releaseOwner,
             optionsFor: (part) => ({ parent: componentOf(part) }),
             hosts: this.hosts,
-            zookeeper: (args) => createEnsemble(owner, args, "zookeeper"),
+            zookeeper: (args) => createEnsemble(owner, args),
             masters: (args) => createMasters(componentOf("masters"), args),
             pool: (name, args) => {
                 const pool = componentOf(formatPath(["pools", name]));

@@ -6,6 +6,7 @@ import { waitWithoutDependency } from "../shared/outputs";
 import { inheritScope } from "../shared/scope";
 import type { PartPath, SiteDraft } from "./draft";
 import type { WithInputs } from "./inputs";
+import { partTypes } from "./partTypes";
 import type { ProgramSite } from "./programSite";
 
 /** The fields of a section of the stack file, with hosts in place of their names. */
@@ -17,12 +18,7 @@ export type PartArgs<Fields, Omitted extends string = never> = WithInputs<
     readonly hosts?: readonly DeclaredHost[];
 };
 
-/** In place of the site, for a component whose caller registers its resources. */
-export const NO_SITE: object = {};
-
 interface PartKind {
-    /** Without the package, e.g. `mesos:AgentPool`. */
-    readonly type: string;
     readonly path: PartPath;
     /** The section's fields that name the hosts. */
     readonly place: (hosts: string[]) => object;
@@ -30,32 +26,23 @@ interface PartKind {
     readonly record?: (site: ProgramSite, draft: SiteDraft) => pulumi.Inputs | Promise<pulumi.Inputs>;
 }
 
-const sites = new WeakMap<object, ComponentSite>();
-
-export const findSite = (part: object): ComponentSite | undefined => sites.get(part);
-
 export abstract class SitePart extends pulumi.ComponentResource {
-    readonly #title: string;
+    readonly #draft: SiteDraft;
 
     protected constructor(
-        { type, path, place, record }: PartKind,
+        { path, place, record }: PartKind,
         name: string,
         { site, hosts, ...fields }: PartArgs<object>,
         opts: pulumi.ComponentResourceOptions = {},
     ) {
-        const draft = site === NO_SITE ? undefined : draftOf(site);
+        const draft = draftOf(site);
+        const type = partTypes[path[0]];
         // Resources wait for their parents, so none is registered before all checks of the site have passed.
-        const checked = draft && waitWithoutDependency(draft.waitForChecks(path));
-        super(
-            `pulumi-mesos:${type}`,
-            name,
-            {},
-            checked ? pulumi.mergeOptions(opts, { dependsOn: checked, transformations: [inheritScope] }) : opts,
-        );
-        this.#title = `${type.slice(type.indexOf(":") + 1)} "${name}"`;
-        if (draft === undefined) return;
-        sites.set(this, site);
-        draft.addPart(path, this.#title, this, { ...fields, ...(hosts && place(hosts.map((host) => host.name))) });
+        const dependsOn = waitWithoutDependency(draft.waitForChecks(path));
+        super(type, name, {}, pulumi.mergeOptions(opts, { dependsOn, transformations: [inheritScope] }));
+        this.#draft = draft;
+        const title = `${type.slice(type.lastIndexOf(":") + 1)} "${name}"`;
+        draft.addPart(path, title, this, { ...fields, ...(hosts && place(hosts.map((host) => host.name))) });
         for (const host of hosts ?? []) draft.addHost(host);
         if (record !== undefined) this.registerOutputs(draft.outputs.describe((created) => record(created, draft)));
     }
@@ -64,12 +51,10 @@ export abstract class SitePart extends pulumi.ComponentResource {
     protected override async initialize(): Promise<void> {
         // It is called before the constructor has finished.
         await Promise.resolve();
-        if (sites.has(this)) await this.draft.created;
+        await this.#draft.created;
     }
 
     protected get draft(): SiteDraft {
-        const site = sites.get(this);
-        if (site !== undefined) return draftOf(site);
-        throw new pulumi.RunError(`${this.#title} was created from a plan\n  fix: use the outputs of its MesosSite`);
+        return this.#draft;
     }
 }

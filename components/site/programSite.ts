@@ -10,10 +10,10 @@ import { serverArgs } from "../shared/work";
 import { createSite } from "./createSite";
 import type { SiteInputs } from "./inputs";
 import { findInspector, findOrigin, type Origins } from "./inspector";
-import type { Layout, Pool, Site } from "./site";
+import type { Layout, Site } from "./site";
 
-export interface ProgramSite<P extends Pool = Pool> {
-    readonly site: Site<P>;
+export interface ProgramSite {
+    readonly site: Site;
     readonly inputs: SiteInputs;
 }
 
@@ -21,12 +21,12 @@ export interface ProgramSite<P extends Pool = Pool> {
  * @param inputs resolved, if they are pending
  * @throws {pulumi.RunError} with every error in the declaration
  */
-export function createProgramSite<P extends Pool>(
+export function createProgramSite(
     inputs: SiteInputs,
     scope: Scope,
-    layout: Layout<P>,
+    layout: Layout,
     origins: Origins,
-): ProgramSite<P> | Promise<ProgramSite<P>> {
+): ProgramSite | Promise<ProgramSite> {
     const { declaration, secrets } = inputs;
     const locate = (issues: readonly Issue[]): Issue[] =>
         issues.map((issue) => ({

@@ -51,7 +51,7 @@ type SchedulerKind = "marathon" | "metronome";
 export type Pool = pulumi.Resource & IAgentPool;
 
 /** Where the resources of a site go: into new components, or into those that the program has declared. */
-export interface Layout<P extends Pool> {
+export interface Layout {
     /** The component that has the site's scope. @default - the site is the stack's own */
     readonly owner?: pulumi.Resource;
     /** Options of the components that belong to the whole site, or to one of its parts. */
@@ -64,7 +64,7 @@ export interface Layout<P extends Pool> {
     /** Each of these registers the resources of a part. `options` are for a new component. */
     zookeeper(args: ZooKeeperEnsembleArgs, options: Options): IZooKeeperEnsemble;
     masters(args: MesosMastersArgs, options: Options): IMesosMasters;
-    pool(name: string, args: AgentPoolArgs, options: Options): P;
+    pool(name: string, args: AgentPoolArgs, options: Options): Pool;
     scheduler(kind: SchedulerKind, args: SchedulerServiceArgs, options: Options): IScheduler;
     monitoring(args: MonitoringArgs, options: Options): void;
     access(
@@ -88,11 +88,11 @@ export interface PreparedSite {
 }
 
 /** A registered site: ZooKeeper, masters, agent pools, schedulers, monitoring, backups, and the site's work. */
-export class Site<P extends Pool = Pool> {
+export class Site {
     public readonly zookeeper: IZooKeeperEnsemble;
     public readonly masters: IMesosMasters;
     /** By name. */
-    public readonly pools: ReadonlyMap<string, P>;
+    public readonly pools: ReadonlyMap<string, Pool>;
     public readonly schedulers: Partial<Record<SchedulerKind, IScheduler>> = {};
     /** The cluster's name, when all agents are registered with the engine. */
     public readonly cluster: pulumi.Output<string>;
@@ -121,7 +121,7 @@ export class Site<P extends Pool = Pool> {
 
     public constructor(
         prepared: PreparedSite,
-        private readonly layout: Layout<P>,
+        private readonly layout: Layout,
     ) {
         const { site, plan, work, setup, checkVolumes, missing } = prepared;
         this.given = site.secrets;
@@ -205,7 +205,7 @@ export class Site<P extends Pool = Pool> {
             : { endpoints: masters.endpoints, ready: [] };
     }
 
-    private createPools(): ReadonlyMap<string, P> {
+    private createPools(): ReadonlyMap<string, Pool> {
         const { masters, context, options } = this;
         const { marathon } = context;
         return new Map(
@@ -338,7 +338,7 @@ export class Site<P extends Pool = Pool> {
     }
 
     /** Resources wait for their parents, so the gate holds back the whole site. */
-    private optionsFor(part: Parameters<Layout<P>["optionsFor"]>[0]): Options {
+    private optionsFor(part: Parameters<Layout["optionsFor"]>[0]): Options {
         const options = this.layout.optionsFor(part);
         return this.gate ? pulumi.mergeOptions(options, { dependsOn: waitWithoutDependency(this.gate) }) : options;
     }
@@ -350,7 +350,7 @@ export class Site<P extends Pool = Pool> {
     private readonly scoped = (name: string): string => scopedName(this.layout.owner, name);
 
     /** Nothing may depend on an elastic pool: the engine would refuse to delete its agents alone. */
-    private get fixedPools(): ReadonlyMap<string, P> {
+    private get fixedPools(): ReadonlyMap<string, Pool> {
         const elastic = new Set(listElasticPools(this.plan).map(({ name }) => name));
         return new Map([...this.pools].filter(([name]) => !elastic.has(name)));
     }

@@ -1,37 +1,44 @@
 /** The components of a site that is declared as a whole. */
-import type * as pulumi from "@pulumi/pulumi";
-import {
-    AgentPool,
-    Discovery,
-    LoadBalancer,
-    MarathonService,
-    MesosMasters,
-    MetronomeService,
-    Monitoring,
-    ZooKeeperEnsemble,
-} from "../releasedForms";
+import * as pulumi from "@pulumi/pulumi";
+import { createAgents } from "../mesos/agents";
+import { createMasters } from "../mesos/masters";
+import { createMonitors } from "../monitoring/monitors";
+import { createScheduler } from "../shared/schedulerService";
 import { scopedName } from "../shared/scope";
+import { createServices } from "../shared/serviceGroup";
+import { createEnsemble } from "../zookeeper/ensemble";
+import { partTypes } from "./partTypes";
 import type { Layout } from "./site";
+
+type Options = pulumi.ComponentResourceOptions;
 
 /**
  * @param owner the site's component. @default - the site is the stack's own
  * @param options of all components
  */
-export function wholeLayout(owner?: pulumi.Resource, options: pulumi.ComponentResourceOptions = {}): Layout<AgentPool> {
+export function wholeLayout(owner?: pulumi.Resource, options: Options = {}): Layout {
+    const create = (part: keyof typeof partTypes, name: string, opts: Options) =>
+        new pulumi.ComponentResource(partTypes[part], scopedName(owner, name), {}, opts);
     return {
         owner,
         optionsFor: () => options,
-        zookeeper: (args, opts) => new ZooKeeperEnsemble(scopedName(owner, "zookeeper"), args, opts),
-        masters: (args, opts) => new MesosMasters(scopedName(owner, "masters"), args, opts),
-        pool: (name, args, opts) => new AgentPool(scopedName(owner, name), args, opts),
-        scheduler(kind, args, opts) {
-            const Service = kind === "marathon" ? MarathonService : MetronomeService;
-            return new Service(scopedName(owner, kind), args, opts);
+        zookeeper: (args, opts) =>
+            createEnsemble(new Ensemble(scopedName(owner, "zookeeper"), args.connect, opts), args),
+        masters: (args, opts) => createMasters(create("masters", "masters", opts), args),
+        pool(name, args, opts) {
+            const pool = create("pools", name, opts);
+            return Object.assign(pool, createAgents(pool, args));
         },
-        monitoring: (args, opts) => new Monitoring(scopedName(owner, "monitoring"), args, opts),
+        scheduler: (kind, args, opts) => createScheduler(create(kind, kind, opts), args),
+        monitoring: (args, opts) => createMonitors(create("monitoring", "monitoring", opts), args),
         access: (kind, args, opts) =>
-            kind === "discovery"
-                ? new Discovery(scopedName(owner, kind), args, opts).ready
-                : new LoadBalancer(scopedName(owner, "load-balancer"), args, opts).ready,
+            createServices(create(kind, kind === "discovery" ? kind : "load-balancer", opts), args),
     };
+}
+
+class Ensemble extends pulumi.ComponentResource {
+    public constructor(name: string, connect: string, opts: Options) {
+        super(partTypes.zookeeper, name, {}, opts);
+        this.registerOutputs({ connect });
+    }
 }

@@ -25,11 +25,9 @@ export interface ZooKeeperEnsembleArgs {
     readonly site: SiteContext;
 }
 
-/** @param rootName name of the resource for the root's permissions */
 export function createEnsemble(
     parent: pulumi.Resource,
     { members, connect, root, site }: ZooKeeperEnsembleArgs,
-    rootName: string,
 ): IZooKeeperEnsemble {
     const dependsOn = hostDependencies(members, site);
     const ready = members.map((member) => createHostConfig(member, site, { parent, dependsOn }));
@@ -44,6 +42,6 @@ export function createEnsemble(
         connection: hostConnection(first, site),
         machine: members.length === 1 ? site.hosts.get(first.host)?.machine?.instance : undefined,
     };
-    const rootResource = new ZooKeeperRoot(scopedName(parent, rootName), args, { parent, dependsOn: ready });
+    const rootResource = new ZooKeeperRoot(scopedName(parent, "zookeeper"), args, { parent, dependsOn: ready });
     return { connect, ready, root: rootResource };
 }

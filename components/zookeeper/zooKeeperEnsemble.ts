@@ -18,7 +18,6 @@ export class ZooKeeperEnsemble extends SitePart {
     ) {
         super(
             {
-                type: "zookeeper:ZooKeeperEnsemble",
                 path: ["zookeeper"],
                 place: (hosts) => ({
                     members: { ...Object.fromEntries(hosts.map((host, index) => [host, index + 1])), ...serverIds },

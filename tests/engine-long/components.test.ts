@@ -19,13 +19,13 @@ const HELPERS = `
 const address = (name, value) => pulumi.unsecret(new mesos.GeneratedSecret("vm-" + name, { length: 32 }).value).apply(() => value);
 const host = (name, value) => new mesos.BareMetalHost(name, { address: address(name, value) });
 const resources = { cpus: 1, memMiB: 512, diskMiB: 1024 };
-const settings = { distribution: { kind: "installed" }, recoveryAgentRemovalLimitPercent: 100 };
-function declareSite(name, net, workers, opts = {}, more = {}) {
+function declareSite(name, net, workers, opts = {}, settings = {}, ofMasters = {}) {
+    const site = new mesos.ComponentSite(name, { cluster: "masters" + net, distribution: { kind: "installed" }, ...settings }, opts);
     const hosts = [1, 2, 3].map((n) => host(net + "-m" + n, "10." + net + ".0." + n));
-    const zookeeper = new mesos.ZooKeeperEnsemble(name, { hosts }, opts);
-    const masters = new mesos.MesosMasters("masters" + net, { hosts, zookeeper, ...settings, ...more });
-    new mesos.AgentPool("work" + net, { masters, resources, hosts: workers.map((value, i) => host(net + "-w" + i, value)) });
-    return { hosts, masters };
+    new mesos.ZooKeeperEnsemble(name, { site, hosts }, opts);
+    const masters = new mesos.MesosMasters("masters" + net, { site, hosts, recoveryAgentRemovalLimitPercent: 100, ...ofMasters });
+    new mesos.AgentPool("work" + net, { site, resources, hosts: workers.map((value, i) => host(net + "-w" + i, value)) });
+    return { site, hosts, masters };
 }`;
 const use = (code: string): void => stack.useProgram(`${HELPERS}\n${code}`);
 const created = (text: string): string[] =>
@@ -33,16 +33,16 @@ const created = (text: string): string[] =>
 
 test("a first preview lists every resource, and shows no placeholder", () => {
     use(`
-        const { hosts, masters } = declareSite("zk", 1, ["10.1.0.4"], {}, { frameworks: { marathon: { roles: ["services"] }, metronome: {} } });
-        const marathon = new mesos.MarathonService("marathon", { masters, hosts });
-        const metronome = new mesos.MetronomeService("metronome", { masters, hosts });
+        const { site, hosts, masters } = declareSite("zk", 1, ["10.1.0.4"], {}, { frameworks: { marathon: { roles: ["services"] }, metronome: {} } });
+        const marathon = new mesos.MarathonService("marathon", { site, hosts });
+        const metronome = new mesos.MetronomeService("metronome", { site, hosts });
         new mesos.MarathonApp("web", { server: marathon.server, definition: { id: "/web", cmd: "serve", role: "services" } });
         new mesos.MarathonGroup("group", { server: marathon.server, groupId: "/group" });
         new mesos.MarathonApp("whole", { server: pulumi.output(marathon.server), definition: { id: "/whole", cmd: "serve" } });
         const run = { cmd: "true", cpus: 0.1, mem: 32, disk: 0 };
         new mesos.MetronomeJob("job", { server: metronome.server, definition: { id: "job", run } });
         new mesos.MesosQuota("quota", { ...masters.api, role: "services", limits: { cpus: 1 } });
-        setTimeout(() => new mesos.AgentPool("late", { masters, resources, hosts: [host("late", "10.1.0.9")] }), 1500);
+        setTimeout(() => new mesos.AgentPool("late", { site, resources, hosts: [host("late", "10.1.0.9")] }), 1500);
         exports.urls = marathon.server.urls;`);
     const { ok, text } = stack.preview();
     expect({ ok, text }).toMatchObject({ ok: true });
@@ -77,22 +77,22 @@ test("a check that needs the addresses stops the run before a host is touched", 
 test.each([
     [
         "a secret address",
-        `new mesos.ZooKeeperEnsemble("zk", { hosts: [new mesos.BareMetalHost("h", { address: pulumi.secret("10.9.9.9") })] });`,
+        `new mesos.ZooKeeperEnsemble("zk", { site: new mesos.ComponentSite("zk"), hosts: [new mesos.BareMetalHost("h", { address: pulumi.secret("10.9.9.9") })] });`,
         /INPUT_SECRET at hosts.h.address/,
     ],
     [
         "an unknown folder",
-        `new mesos.ZooKeeperEnsemble("zk", { hosts: [host("h", "10.1.0.1")], dataDir: address("d", "/data") });`,
+        `new mesos.ZooKeeperEnsemble("zk", { site: new mesos.ComponentSite("zk"), hosts: [host("h", "10.1.0.1")], dataDir: address("d", "/data") });`,
         /ZooKeeperEnsemble "zk"\n *error INPUT_UNKNOWN at zookeeper.dataDir/,
     ],
     [
         "a pool that waits for its own site",
-        `const { masters } = declareSite("zk", 1, ["10.1.0.4"]); masters.urn.apply(() => new mesos.AgentPool("late", { masters, resources, hosts: [] }));`,
+        `const { site, masters } = declareSite("zk", 1, ["10.1.0.4"]); masters.urn.apply(() => new mesos.AgentPool("late", { site, resources, hosts: [] }));`,
         /AgentPool "late" comes after its site was planned/,
     ],
     [
         "an input from the site's own outputs",
-        `const { masters } = declareSite("zk", 1, ["10.1.0.4"]); new mesos.AgentPool("loop", { masters, resources, hosts: [], dataDir: masters.urn });`,
+        `const { site, masters } = declareSite("zk", 1, ["10.1.0.4"]); new mesos.AgentPool("loop", { site, resources, hosts: [], dataDir: masters.urn });`,
         /the site "zk" waits for a value that never comes/,
     ],
     [
@@ -159,11 +159,11 @@ test("two sites are built side by side, and the verbs find each in the state", (
 
 describe("without a state or a passphrase", () => {
     const withApp = (definition: string): string => `
-        const { hosts, masters } = declareSite("zk", 1, ["10.1.0.4"], {}, {
+        const { site, hosts } = declareSite("zk", 1, ["10.1.0.4"], {}, {
             frameworks: { marathon: { roles: ["services"] } },
             givenSecrets: { "principal-agent": new pulumi.Config().requireSecret("password") },
         });
-        const { server } = new mesos.MarathonService("marathon", { masters, hosts });
+        const { server } = new mesos.MarathonService("marathon", { site, hosts });
         new mesos.MarathonApp("web", { server, definition: { id: "/web", cmd: "serve", env: { DB: address("db", "x") }, ${definition} } });
         new mesos.MarathonApp("theirs", { server: { urls: ["http://none.invalid"] }, definition: { id: "/theirs", cmd: "serve" } });`;
     beforeEach(() =>
@@ -182,7 +182,11 @@ describe("without a state or a passphrase", () => {
 
     test.each([
         ["an app", withApp("cpus: -1"), /MarathonApp "web".*cpus/],
-        ["the site", `declareSite("zk", 1, ["10.1.0.4"], {}, { port: 0 });`, /MesosMasters "masters1"\n.*masters.port/],
+        [
+            "the site",
+            `declareSite("zk", 1, ["10.1.0.4"], {}, {}, { port: 0 });`,
+            /MesosMasters "masters1"\n.*masters.port/,
+        ],
         ["an import", `require("absent");`, /'absent'/],
         ["the program", `declareSite("zk", 1, ["10.1.0.4"]); missing();`, /missing is not defined[^]*program\.js:\d+/],
     ])("check finds an error in %s", (_title, code, message) => {

@@ -1,5 +1,4 @@
 /** Sites from single components and from named `MesosSite`s, with Pulumi's mocks. */
-/* oxlint-disable typescript/no-deprecated -- programs for released versions use these arguments */
 import * as pulumi from "@pulumi/pulumi";
 import * as mesos from "../../api";
 import { changed, openstackSection, smallSite, type Tree } from "../unit/site/sites";
@@ -22,25 +21,17 @@ const resources = { cpus: 4, memMiB: 4096, diskMiB: 10000 };
 const frameworks = { marathon: { roles: ["services"] }, metronome: { roles: ["jobs"] } };
 const zones = ["a", "b", "c"];
 
-function declareParts(createHost: (number: number, zone: string) => mesos.DeclaredHost, settings = {}, opts = {}) {
+const createSite = (settings: mesos.ComponentSiteArgs = {}) =>
+    new mesos.ComponentSite("zk", { cluster: "small", distribution: { kind: "apt" }, frameworks, ...settings });
+
+function declareParts(createHost: (number: number, zone: string) => mesos.DeclaredHost, site = createSite()) {
     const all = [1, 2, 3, 4, 5, 6].map((number) => createHost(number, zones[(number - 1) % 3] ?? ""));
     const hosts = all.slice(0, 3);
-    const zookeeper = new mesos.ZooKeeperEnsemble("zk", { hosts }, opts);
-    const masters = new mesos.MesosMasters(
-        "small",
-        {
-            hosts,
-            zookeeper,
-            distribution: { kind: "apt" },
-            frameworks,
-            recoveryAgentRemovalLimitPercent: 100,
-            ...settings,
-        },
-        opts,
-    );
-    const pool = new mesos.AgentPool("work", { masters, hosts: all.slice(3), resources }, opts);
-    const marathon = new mesos.MarathonService("marathon", { masters, hosts, tls: { issuer: "site" } }, opts);
-    const metronome = new mesos.MetronomeService("metronome", { masters, hosts }, opts);
+    const zookeeper = new mesos.ZooKeeperEnsemble("zk", { site, hosts });
+    const masters = new mesos.MesosMasters("small", { site, hosts, recoveryAgentRemovalLimitPercent: 100 });
+    const pool = new mesos.AgentPool("work", { site, hosts: all.slice(3), resources });
+    const marathon = new mesos.MarathonService("marathon", { site, hosts, tls: { issuer: "site" } });
+    const metronome = new mesos.MetronomeService("metronome", { site, hosts });
     return { zookeeper, masters, pool, marathon, metronome };
 }
 
@@ -86,7 +77,7 @@ describe("ComponentSite", () => {
         pause: () => Promise<unknown>,
         more?: (site: mesos.ComponentSite, hosts: mesos.DeclaredHost[]) => void,
     ) {
-        const site = new mesos.ComponentSite("zk", { cluster: "small", distribution: { kind: "apt" }, frameworks });
+        const site = createSite();
         const all = [1, 2, 3, 4, 5, 6].map((number) => onVm(number, zones[(number - 1) % 3] ?? ""));
         const hosts = all.slice(0, 3);
         new mesos.MarathonService("marathon", { site, hosts, tls: { issuer: "site" } });
@@ -101,13 +92,13 @@ describe("ComponentSite", () => {
         );
     }
 
-    test("in any order and at any time, it gives the resources and URNs of chained components", async () => {
+    test("in any order and at any time, it gives the same resources and URNs", async () => {
         const listUrns = (all: readonly Registered[]) =>
             all.map(({ parent, type, name }) => `${parent} ${type} ${name}`).sort();
-        const chained = await run(() => declareParts(onVm));
+        const ordered = await run(() => declareParts(onVm));
         const joined = await run(() => joinSite(() => new Promise((resolve) => setTimeout(resolve, 600))));
-        expect(listUrns(joined)).toEqual(listUrns(chained));
-        expect(describeInputs(joined)).toEqual(describeInputs(chained));
+        expect(listUrns(joined)).toEqual(listUrns(ordered));
+        expect(describeInputs(joined)).toEqual(describeInputs(ordered));
     });
 
     test("monitoring, the balancer and discovery are those of a stack file", async () => {
@@ -138,17 +129,12 @@ test("so do hosts on OpenStack, as the parents of their machines", async () => {
     );
     const hosts = listHosts({ kind: "openstack", flavor: "f" });
     const ofStackFile = await register(withSchedulers(changed({ openstack, hosts })));
-    const ofParts = await run(() =>
-        declareParts(
-            (number, zone) =>
-                new mesos.OpenStackHost(`bm${number}`, {
-                    openstack: openstack as unknown as mesos.OpenStackDeclaration,
-                    flavor: "f",
-                    address: `10.0.0.${number}`,
-                    zone,
-                }),
-        ),
-    );
+    const ofParts = await run(() => {
+        const site = createSite({ openstack: openstack as unknown as mesos.ComponentSiteArgs["openstack"] });
+        const createHost = (number: number, zone: string) =>
+            new mesos.OpenStackHost(`bm${number}`, { site, flavor: "f", address: `10.0.0.${number}`, zone });
+        declareParts(createHost, site);
+    });
     expect(describeInputs(ofParts)).toEqual(describeInputs(ofStackFile));
     expect(named(ofParts, "zk:bm4-instance")?.parent).toMatch(/OpenStackHost::bm4$/);
 }, 60_000);
@@ -179,7 +165,9 @@ test("resources depend on the sources of their addresses, and work on its server
 });
 
 test("an ensemble can stand alone, and leaves its root to other clients", async () => {
-    const all = await run(() => new mesos.ZooKeeperEnsemble("zk", { hosts: [onVm(1, "a")] }));
+    const all = await run(
+        () => new mesos.ZooKeeperEnsemble("zk", { site: new mesos.ComponentSite("zk"), hosts: [onVm(1, "a")] }),
+    );
     expect(all.filter(({ type }) => type.endsWith("HostConfig")).map(({ name }) => name)).toEqual(["zk:zookeeper-bm1"]);
     expect(named(all, "zk:zookeeper")?.inputs).toMatchObject({ mode: "shared" });
 });
@@ -187,24 +175,28 @@ test("an ensemble can stand alone, and leaves its root to other clients", async 
 test("a pool joins existing masters with the secrets that the program gives", async () => {
     const all = await run(() => {
         const { address } = new Vm("theirs", "10.0.0.1");
-        const zookeeper = new mesos.ZooKeeperEnsemble("zk", {
-            existing: { servers: [pulumi.interpolate`${address}:2181`], authenticated: false },
-        });
-        const masters = new mesos.MesosMasters("theirs", {
-            zookeeper,
-            existing: { addresses: { m1: address } },
+        const site = new mesos.ComponentSite("zk", {
             distribution: { kind: "apt" },
             givenSecrets: {
                 "principal-agent": pulumi.secret("of the agents"),
                 "principal-operator": "of the operator",
             },
         });
-        new mesos.AgentPool("work", { masters, hosts: [onVm(4, "a")], resources });
+        new mesos.ZooKeeperEnsemble("zk", {
+            site,
+            existing: { servers: [pulumi.interpolate`${address}:2181`], authenticated: false },
+        });
+        new mesos.MesosMasters("theirs", { site, existing: { addresses: { m1: address } } });
+        new mesos.AgentPool("work", { site, hosts: [onVm(4, "a")], resources });
     });
     const agent = named(all, "zk:agent-bm4");
     expect(JSON.stringify(agent?.inputs["files"])).toMatch(/of the agents/);
     expect(agent?.inputs).toMatchObject({ operator: { secret: "of the operator" } });
     expect(agent?.options.dependsOn).toContain("theirs");
+});
+
+test.each([mesos.ZooKeeperEnsemble, mesos.AgentPool, mesos.OpenStackHost])("%p without a site is refused", (part) => {
+    expect(() => new part("a", {} as never)).toThrow("`site` must be a ComponentSite");
 });
 
 describe("MesosSite", () => {

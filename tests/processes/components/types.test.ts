@@ -122,7 +122,7 @@ const manualExamples = readdirSync(join(repository, "docs"), { recursive: true, 
     );
 
 const parts = `
-declare const masters: mesos.MesosMasters;
+declare const site: mesos.ComponentSite;
 declare const hosts: mesos.BareMetalHost[];
 declare const address: pulumi.Output<string>;
 `;
@@ -178,8 +178,9 @@ const mistakes: readonly (readonly [string, string])[] = [
     [create("MetronomeSchedule", '{ id: "a", timeZone: "UTC" }'), "'timeZone' does not exist"],
     ['const web: mesos.AppDefinition = { cmd: "serve" };', "'id' is missing"],
     [`${parts} new mesos.BareMetalHost("a", { adress: address });`, "'adress' does not exist"],
-    [`${parts} new mesos.AgentPool("a", { masters, hosts });`, "'resources' is missing"],
-    [`${parts} new mesos.MarathonService("a", { masters, hosts, prot: 1 });`, "'prot' does not exist"],
+    [`${parts} new mesos.ZooKeeperEnsemble("a", { hosts });`, "'site' is missing"],
+    [`${parts} new mesos.AgentPool("a", { site, hosts });`, "'resources' is missing"],
+    [`${parts} new mesos.MarathonService("a", { site, hosts, prot: 1 });`, "'prot' does not exist"],
 ];
 
 /** Every sample that the checks accept, as a literal. */
