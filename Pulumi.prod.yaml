@@ -149,7 +149,6 @@ config:
         sha256: "0000000000000000000000000000000000000000000000000000000000000000"
     metronome:
       members: ["alimesos[01-02]"]
-      access: {networks: []} # it has no password, so only administrators may connect
       heapMiB: 512
       tls: {issuer: site}
       tarball:

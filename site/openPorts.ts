@@ -33,12 +33,8 @@ const audiences: Readonly<Record<Exclude<Audience, "metronomeClients" | "frontPa
 };
 
 /** Its own firewall guards it, also on a host without security groups. */
-function describeMetronomeClients(site: SiteConfig, hasGroups: boolean): string {
-    const others = metronomeNetworks(site) ?? (hasGroups ? [audiences.people] : undefined);
-    return others === undefined
-        ? "everybody except the site's tasks (narrow it with metronome.access.networks)"
-        : `${["the site's services that need it", ...others].join(", ")}, but not tasks`;
-}
+const describeMetronomeClients = (site: SiteConfig): string =>
+    `${["the site's services that need it", ...metronomeNetworks(site)].join(", ")}, but not tasks`;
 
 /** A service that runs both with and without the site's security groups is listed for each. */
 export function listOpenPorts(site: SiteConfig, plan: SitePlan): OpenPorts[] {
@@ -47,7 +43,7 @@ export function listOpenPorts(site: SiteConfig, plan: SitePlan): OpenPorts[] {
     );
     const anybody = `everybody who can reach the ${grouped.size === 0 ? "hosts" : "bare-metal hosts"}`;
     const describeAudience = (audience: Audience, host: string): string => {
-        if (audience === "metronomeClients") return describeMetronomeClients(site, grouped.has(host));
+        if (audience === "metronomeClients") return describeMetronomeClients(site);
         if (audience === "frontPage") return site.frontPage?.from.join(", ") ?? "";
         return grouped.has(host) || audience === "loopback" ? audiences[audience] : anybody;
     };

@@ -108,7 +108,7 @@ function mapTexts(value: unknown, change: (text: string) => string): unknown {
 /** The same text for every administrator: files in the home directory begin with `~/`. */
 export const formatConnection = (connection: Connection, home = homedir()): string =>
     JSON.stringify(
-        mapTexts(omitUndefined({ ...connection, isBastion: undefined }), (text) =>
+        mapTexts(omitUndefined({ ...connection, isBastion: undefined, gateways: undefined }), (text) =>
             text.startsWith(`${home}/`) ? `~${text.slice(home.length)}` : text,
         ),
     );

@@ -119,6 +119,29 @@ export async function shareLogin(bastion: Bastion): Promise<readonly string[]> {
     return login;
 }
 
+/** Names of the gateways whose last login has failed. */
+const failedGateways = new Set<string>();
+
+/**
+ * Logs in to the first gateway that answers. Those that have failed before come last.
+ *
+ * @throws {BastionError} of the first one, when all fail
+ */
+export async function chooseGateway(gateways: readonly Bastion[]): Promise<Bastion> {
+    const hasFailed = ({ name }: Bastion): number => Number(failedGateways.has(name));
+    const errors: unknown[] = [];
+    for (const gateway of [...gateways].sort((a, b) => hasFailed(a) - hasFailed(b)))
+        try {
+            await shareLogin(gateway);
+            failedGateways.delete(gateway.name);
+            return gateway;
+        } catch (error) {
+            failedGateways.add(gateway.name);
+            errors.push(error);
+        }
+    throw errors[0];
+}
+
 /**
  * A SOCKS proxy over the login of {@link shareLogin}.
  *

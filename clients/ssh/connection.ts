@@ -22,10 +22,15 @@ export interface Connection {
     readonly hostKeys?: readonly string[];
     /** Other hosts of the site are behind this one. @default false */
     readonly isBastion?: boolean;
+    /** Hosts that the site's firewall admits. A port that refuses this machine is reached through one of them. @default - none */
+    readonly gateways?: readonly (Connection & { readonly host: string })[];
 }
 
 /** How to reach the ports of a site. Without a bastion, the user's SSH configuration decides for each address. */
-export interface Route extends Pick<Connection, "proxyJump" | "jump" | "privateKeyFile" | "knownHostsFile"> {
+export interface Route extends Pick<
+    Connection,
+    "proxyJump" | "jump" | "privateKeyFile" | "knownHostsFile" | "gateways"
+> {
     /** The bastion is only for ports that cannot be reached without it. @default false */
     readonly tryDirect?: boolean;
 }
@@ -39,7 +44,11 @@ export const hasBastion = ({ jump, proxyJump }: Route): boolean => jump !== unde
  *
  * @param host its name. @default - its address
  */
-export function routeOf(connection: Connection, host = connection.address): Route {
+export function routeOf({ gateways, ...connection }: Connection, host = connection.address): Route {
+    return omitUndefined({ ...routeViaBastion(connection, host), gateways });
+}
+
+function routeViaBastion(connection: Connection, host: string): Route {
     const { jump, proxyJump, privateKeyFile, knownHostsFile, isBastion, ...login } = connection;
     if (jump !== undefined) return { jump };
     const settings = omitUndefined({ proxyJump, privateKeyFile, knownHostsFile });

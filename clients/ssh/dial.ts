@@ -6,7 +6,7 @@ import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { SilenceTimer } from "../../common/silenceTimer";
 import type { Route } from "./connection";
 import { listWays, prepareWays } from "./route";
-import { Tunnel } from "./tunnel";
+import { hasAnsweredDirectly, Tunnel } from "./tunnel";
 
 /** Comes before {@link isDirect}, {@link timeoutVia} and {@link dialPort}, which would otherwise block. */
 export { prepareWays };
@@ -19,8 +19,12 @@ export const isDirect = (address: string, port: number, route: Route | undefined
     listWays(address, port, route).every(({ kind }) => kind === "direct");
 
 /** The timeout for an answer, with the time to pass the bastion. */
-export const timeoutVia = (address: string, port: number, route: Route | undefined, answerMs: number): number =>
-    isDirect(address, port, route) ? answerMs : answerMs + BASTION_MS;
+export function timeoutVia(address: string, port: number, route: Route | undefined, answerMs: number): number {
+    const needsNoLogin = listWays(address, port, route).every(
+        ({ kind }) => kind === "direct" || (kind === "gateway" && hasAnsweredDirectly(address, port)),
+    );
+    return needsNoLogin ? answerMs : answerMs + BASTION_MS;
+}
 
 /** @param route undefined on the site's own hosts, which reach each other directly */
 export function dialPort(address: string, port: number, route: Route | undefined): Duplex {
@@ -46,7 +50,7 @@ export async function probePort<T>(
     await prepareWays(address, route);
     const ways = listWays(address, port, route);
     const isPlain = ways.every(({ kind }) => kind === "direct");
-    const timeoutMs = isPlain ? answerMs : answerMs + BASTION_MS;
+    const timeoutMs = timeoutVia(address, port, route, answerMs);
     const run = async (): Promise<T> => {
         const stream = isPlain ? connect({ host: address, port }) : new Tunnel(address, port, ways);
         let timer: SilenceTimer | undefined;

@@ -2,7 +2,8 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
-import { BastionError, shareLogin, testForward } from "./bastion";
+import type { Bastion } from "./arguments";
+import { BastionError, chooseGateway, shareLogin, testForward } from "./bastion";
 import { type Connection, sshAddressOf } from "./connection";
 import { SILENT_HOST } from "./failure";
 import { listWays, prepareWays, type Way } from "./route";
@@ -18,6 +19,9 @@ export type Reach =
 /** A little longer than Linux searches for a host on its own network. */
 const WAIT_MS = 3500;
 const tests = new ConcurrencyLimit(32);
+
+/** Told from an accepted connection by its identity. */
+const REFUSED: Reach = { kind: "reached" };
 
 const LOCAL_FAULTS: Readonly<Record<string, string>> = {
     ENETUNREACH: "this machine has no route there",
@@ -37,7 +41,7 @@ async function testDirectly(address: string, port: number): Promise<Reach> {
         const { code = "" } = error as NodeJS.ErrnoException;
         const fault = LOCAL_FAULTS[code];
         if (fault !== undefined) return { kind: "blocked", reason: fault };
-        return { kind: code === "ECONNREFUSED" ? "reached" : "silent" };
+        return code === "ECONNREFUSED" ? REFUSED : { kind: "silent" };
     } finally {
         socket.destroy();
     }
@@ -47,8 +51,10 @@ async function testWay(way: Way, address: string, port: number): Promise<Reach> 
     if (way.kind === "direct") return testDirectly(address, port);
     // Such a program does not say why it fails.
     if (way.kind === "command") return { kind: "silent" };
-    const { bastion, host } = way;
+    const host = way.kind === "gateway" ? address : way.host;
+    let bastion: Bastion;
     try {
+        bastion = way.kind === "gateway" ? await chooseGateway(way.gateways) : way.bastion;
         await shareLogin(bastion);
     } catch (error) {
         if (!(error instanceof BastionError)) throw error;
@@ -56,16 +62,21 @@ async function testWay(way: Way, address: string, port: number): Promise<Reach> 
     }
     const result = await testForward(bastion, host, port, WAIT_MS);
     if (result.kind !== "failed") return { kind: result.kind === "open" ? "reached" : "silent" };
-    if (/refused/i.test(result.reason)) return { kind: "reached" };
+    if (/refused/i.test(result.reason)) return REFUSED;
     if (SILENT_HOST.test(result.reason)) return { kind: "silent" };
     return { kind: "blocked", reason: `the bastion ${bastion.name} does not forward port ${port} (${result.reason})` };
 }
 
 async function testPort(connection: Connection, address: string, port: number): Promise<Reach> {
     const ways = listWays(address, port, connection);
-    const results = await Promise.all(ways.map((way) => testWay(way, address, port)));
+    const gateway = ways.find(({ kind }) => kind === "gateway");
+    const results = await Promise.all(ways.filter((way) => way !== gateway).map((way) => testWay(way, address, port)));
+    const reached = results.filter(({ kind }) => kind === "reached");
+    // The site's firewall refuses like a closed port, so only a host that it admits can tell them apart.
+    if (gateway !== undefined && reached.length > 0 && reached.every((one) => one === REFUSED))
+        return testWay(gateway, address, port);
     // Where the SSH configuration has a bastion, it is the way that should work.
-    return results.find(({ kind }) => kind === "reached") ?? results[0] ?? { kind: "silent" };
+    return reached[0] ?? results[0] ?? { kind: "silent" };
 }
 
 /** Finds out how far a connection to a service's port gets. */

@@ -7,6 +7,8 @@ import { type ConfiguredProxy, expandTokens, readProxy, readProxySync } from "./
 export type Way =
     | { readonly kind: "direct" }
     | { readonly kind: "bastion"; readonly bastion: Bastion; readonly host: string }
+    /** Only for a port that another way has found closed. The first gateway that accepts a login is used. */
+    | { readonly kind: "gateway"; readonly gateways: readonly Bastion[] }
     /** The user's `ProxyCommand`, for a shell. */
     | { readonly kind: "command"; readonly command: string };
 
@@ -73,7 +75,16 @@ export async function prepareWays(address: string, route: Route | Connection | u
  */
 export function listWays(address: string, port: number, route: Route | Connection | undefined): readonly Way[] {
     if (route === undefined) return [DIRECT];
-    const settings = toRoute(route);
+    const ways = listOuterWays(address, port, toRoute(route));
+    const { gateways = [] } = route;
+    const isSsh = "address" in route && port === (route.port ?? 22);
+    if (gateways.length === 0 || isSsh || isLoopback(address)) return ways;
+    // A host that has refused a connection is up.
+    const ordered = [...gateways].sort((a, b) => Number(b.address === address) - Number(a.address === address));
+    return [...ways, { kind: "gateway", gateways: ordered.flatMap((jump) => declaredBastion({ jump }) ?? []) }];
+}
+
+function listOuterWays(address: string, port: number, settings: Route): readonly Way[] {
     const bastion = declaredBastion(settings);
     const declared: Way[] = bastion === undefined ? [] : [{ kind: "bastion", bastion, host: address }];
     if (isOnlyViaBastion(address, settings)) return declared;

@@ -3,8 +3,9 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { Duplex, type Readable, type Writable } from "node:stream";
-import { formatForward } from "./arguments";
-import { BastionError, isForwardRefused, shareLogin, shareProxy } from "./bastion";
+import { SilenceTimer } from "../../common/silenceTimer";
+import { type Bastion, formatForward } from "./arguments";
+import { BastionError, chooseGateway, isForwardRefused, shareLogin, shareProxy } from "./bastion";
 import type { Way } from "./route";
 import { connectViaSocks } from "./socks";
 
@@ -19,8 +20,13 @@ export class DialError extends Error {
     }
 }
 
-/** The time for a direct connection where there are other ways. */
+/** The port is closed, or the site's firewall does not admit the connection's source: both send a reset. */
+class RefusalError extends DialError {}
+
+/** The time for a direct connection where a bastion may lead to the host. */
 const DIRECT_MS = 2000;
+/** Where none does: long enough for a third attempt of TCP. */
+const ONLY_DIRECT_MS = 3500;
 
 /**
  * With more tunnels than this at once, a bastion gets a proxy instead of a process for each. The proxy keeps the bastion's login open
@@ -31,6 +37,10 @@ let openTunnels = 0;
 
 /** The kind of way that has last carried an answer, by address and port. */
 const workingWays = new Map<string, Way["kind"]>();
+
+/** Whether the last answer from a port has come without SSH. */
+export const hasAnsweredDirectly = (address: string, port: number): boolean =>
+    workingWays.get(`${address}:${port}`) === "direct";
 
 /** A connection by one of the ways. */
 interface Carrier {
@@ -48,14 +58,16 @@ const carryOver = (socket: Socket): Carrier => ({
     close: () => socket.destroy(),
 });
 
-async function connectDirectly(address: string, port: number): Promise<Carrier> {
+async function connectDirectly(address: string, port: number, limitMs: number): Promise<Carrier> {
     const socket = connect({ host: address, port });
+    const timer = new SilenceTimer(limitMs, () => socket.destroy(new Error("no connection in time")));
     try {
-        await once(socket, "connect", { signal: AbortSignal.timeout(DIRECT_MS) });
+        await once(socket, "connect");
     } catch (error) {
-        socket.destroy();
-        const { name, code = name } = error as NodeJS.ErrnoException;
-        throw new DialError(name === "AbortError" ? "no connection in time" : code);
+        const { message, code = message } = error as NodeJS.ErrnoException;
+        throw code === "ECONNREFUSED" ? new RefusalError(code) : new DialError(code);
+    } finally {
+        timer.stop();
     }
     return carryOver(socket);
 }
@@ -69,7 +81,7 @@ function carryThrough(child: ChildProcessWithoutNullStreams, explain: (stderr: s
     const ended = once(child, "close").then(([code]) => {
         if (code === 0 || code === null) return;
         const failure = explain(stderr);
-        if (failure !== undefined) throw new DialError(failure);
+        if (failure !== undefined) throw new RefusalError(failure);
         throw new Error(stderr.trim().split("\n").at(-1) || "the tunnel has closed");
     });
     const close = (): void => {
@@ -80,22 +92,23 @@ function carryThrough(child: ChildProcessWithoutNullStreams, explain: (stderr: s
     return { input: child.stdin, output: child.stdout, ended, close };
 }
 
+function throwDialError(error: unknown): never {
+    throw error instanceof BastionError ? new DialError(error.message, error.fix) : error;
+}
+
+function connectByCommand(command: string, port: number): Carrier {
+    const child = spawn("/bin/sh", ["-c", `exec ${command}`], { env: process.env });
+    return carryThrough(child, () => `the ProxyCommand of your SSH configuration cannot connect to port ${port}`);
+}
+
 /** @param signal ends the wait for a connection through the bastion's proxy */
-async function openWay(way: Way, address: string, port: number, signal: AbortSignal): Promise<Carrier> {
-    if (way.kind === "direct") return connectDirectly(address, port);
-    if (way.kind === "command") {
-        const child = spawn("/bin/sh", ["-c", `exec ${way.command}`], { env: process.env });
-        return carryThrough(child, () => `the ProxyCommand of your SSH configuration cannot connect to port ${port}`);
-    }
-    const { bastion, host } = way;
-    const login = await shareLogin(bastion).catch((error: unknown) => {
-        throw error instanceof BastionError ? new DialError(error.message, error.fix) : error;
-    });
+async function connectThrough(bastion: Bastion, host: string, port: number, signal: AbortSignal): Promise<Carrier> {
+    const login = await shareLogin(bastion).catch(throwDialError);
     const refusal = `the bastion ${bastion.name} cannot connect to ${host}:${port}`;
     const proxy = openTunnels > FEW_TUNNELS ? await shareProxy(bastion) : undefined;
     if (proxy !== undefined) {
         const socket = await connectViaSocks(proxy, host, port, signal);
-        if (socket === "refused") throw new DialError(refusal);
+        if (socket === "refused") throw new RefusalError(refusal);
         if (socket !== "noProxy") return carryOver(socket);
     }
     // Below this level, ssh would not say that the bastion has refused.
@@ -116,34 +129,57 @@ export class Tunnel extends Duplex {
     public constructor(
         private readonly address: string,
         private readonly port: number,
-        ways: readonly Way[],
+        private readonly ways: readonly Way[],
     ) {
         super({ allowHalfOpen: false });
         openTunnels++;
-        const hasWorked = ({ kind }: Way): number => Number(kind === workingWays.get(`${address}:${port}`));
-        this.tryWays([...ways].sort((a, b) => hasWorked(b) - hasWorked(a))).catch((error: unknown) =>
-            this.destroy(error as Error),
-        );
+        this.tryWays().catch((error: unknown) => this.destroy(error as Error));
     }
 
-    private async tryWays(ways: readonly Way[]): Promise<void> {
+    private get hasBastion(): boolean {
+        return this.ways.some(({ kind }) => kind === "bastion" || kind === "command");
+    }
+
+    private async tryWays(): Promise<void> {
+        // Without a bastion, a direct attempt costs one round trip, and finds a host that has gone down sooner.
+        const known = this.hasBastion ? workingWays.get(`${this.address}:${this.port}`) : undefined;
+        const hasWorked = ({ kind }: Way): number => Number(kind === known);
         let failure: DialError | undefined;
-        for (const way of ways) {
+        let isRefused = false;
+        for (const way of [...this.ways].sort((a, b) => hasWorked(b) - hasWorked(a))) {
             if (this.destroyed) return;
+            if (way.kind === "gateway" && !isRefused && known !== "gateway") continue;
             try {
                 return await this.carry(way);
             } catch (error) {
                 if (!(error instanceof DialError)) throw error;
                 if (this.unanswered === undefined) throw new Error("the tunnel has closed");
-                // That a host behind a bastion cannot be reached directly explains nothing.
-                if (failure === undefined || way.kind !== "direct") failure = error;
+                isRefused ||= error instanceof RefusalError;
+                // That a host behind a bastion cannot be reached directly explains nothing, nor does a second refusal.
+                const isNews = way.kind === "gateway" ? !(error instanceof RefusalError) : way.kind !== "direct";
+                if (failure === undefined || isNews) failure = error;
             }
         }
         this.destroy(failure);
     }
 
+    private async open(way: Way): Promise<Carrier> {
+        const { address, port } = this;
+        const { signal } = this.closing;
+        switch (way.kind) {
+            case "direct":
+                return connectDirectly(address, port, this.hasBastion ? DIRECT_MS : ONLY_DIRECT_MS);
+            case "command":
+                return connectByCommand(way.command, port);
+            case "bastion":
+                return connectThrough(way.bastion, way.host, port, signal);
+            case "gateway":
+                return connectThrough(await chooseGateway(way.gateways).catch(throwDialError), address, port, signal);
+        }
+    }
+
     private async carry(way: Way): Promise<void> {
-        const carrier = await openWay(way, this.address, this.port, this.closing.signal);
+        const carrier = await this.open(way);
         this.carrier = carrier;
         if (this.destroyed) carrier.close();
         else this.attach(carrier, way);

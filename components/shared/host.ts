@@ -65,6 +65,8 @@ export function connectionThrough<T extends Pick<Connection, "jump">>(
     };
 }
 
-/** @returns undefined for a route without a bastion */
+/** @returns undefined for a route without a bastion or gateways */
 export const routeArgs = (route: Route, hosts: ReadonlyMap<string, IHost>): RouteArgs | undefined =>
-    hasBastion(route) ? connectionThrough(hosts.get(route.jump?.host ?? ""), route) : undefined;
+    hasBastion(route) || route.gateways !== undefined
+        ? connectionThrough(hosts.get(route.jump?.host ?? ""), route)
+        : undefined;

@@ -10,11 +10,10 @@ function checkClients({ site: { openstack, metronome }, uses }: CheckInput, repo
     const path = "openstack.security.clients";
     const move = "move networks that only open web pages to openstack.security.webClients";
     const access = metronome?.members && metronome.access;
-    if (access !== undefined && (!access.restricted || access.networks === undefined)) {
-        const restrict = access.restricted ? "" : ", without `restricted: false`";
+    if (access !== undefined && !access.restricted) {
         report.addWarning("CLIENTS_RUN_JOBS", path, METRONOME_RISK, {
             value: clients,
-            fix: `${move}, and list those that may run jobs in metronome.access.networks${restrict} ([] for administrators only)`,
+            fix: "remove `restricted: false`, and list the networks that may run jobs in metronome.access.networks",
         });
     } else if (webClients === undefined && uses.some(({ ports }) => ports.some(({ audience }) => audience === "web"))) {
         const jobs =
@@ -46,12 +45,12 @@ function checkWebClients({ site: { openstack, metronome }, hosts, uses }: CheckI
                 },
             );
     }
-    if (webClients.length === 0 || (metronome?.access.restricted && metronome.access.networks !== undefined)) return;
+    if (webClients.length === 0 || metronome?.access.restricted) return;
     const bare = uses.find(({ role, host }) => role === "metronome" && hosts.get(host)?.vm === undefined);
     if (bare !== undefined)
         report.addWarning("CLIENTS_RUN_JOBS", path, `${METRONOME_RISK} and ${bare.host} has no security groups`, {
             value: webClients,
-            fix: "set metronome.access to {networks: []}, and add the networks that may run jobs",
+            fix: "remove `restricted: false`, and list the networks that may run jobs in metronome.access.networks",
         });
 }
 

@@ -1,5 +1,6 @@
 /** `marathon` and `metronome`: servers, settings, HTTPS and paths in ZooKeeper. */
 import { metronomeNetworks } from "../plan/firewall";
+import { resolveHosts } from "../plan/hosts";
 import { formatPath } from "../fieldPath";
 import { resolveMembers } from "../plan/hosts";
 import { marathonSettings, metronomeSettings } from "../plan/schedulers";
@@ -175,9 +176,9 @@ function checkLaunchTimeouts({ pools, marathon, metronome }: SiteConfig, report:
 /** Only a warning: Pulumi may run on a host that the firewall admits for another reason. */
 function checkMetronomeAdmits({ site, hosts }: CheckInput, report: Report): void {
     const { metronome } = site;
-    if (metronome?.members === undefined || !metronome.access.restricted || metronomeNetworks(site)?.length !== 0)
-        return;
-    if ([...hosts.values()].some(({ connection }) => connection.jump !== undefined)) return;
+    if (metronome?.members === undefined || !metronome.access.restricted || metronomeNetworks(site).length > 0) return;
+    const servers = resolveHosts(metronome.members, hosts);
+    if (servers.every(({ connection }) => connection.jump ?? connection.gateways ?? connection.isBastion)) return;
     report.addWarning(
         "METRONOME_CLOSED",
         "metronome.access.networks",

@@ -62,7 +62,7 @@ export function listAudiences(site: SiteConfig): Audiences {
             { hosts: listNeeds(site, "metronomeClients").map(({ host }) => host) },
             { hosts: expandRanges(site.frontPage?.hosts ?? []) },
             ...admins,
-            ...ofNetworks(site.metronome?.access.networks ?? security?.clients),
+            ...ofNetworks(site.metronome?.access.networks),
         ],
         ensemble: ofTiers("zookeeper"),
         ensembleAndMonitors: ofTiers("zookeeper", "monitors"),

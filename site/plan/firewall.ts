@@ -10,7 +10,7 @@ import { listNeeds } from "../workloads/workload";
 import { coveringNetworks } from "./addresses";
 import type { PlanContext } from "./context";
 import { enabledUnit, managedDirectory, managedFile } from "./files";
-import { type Host, resolveHosts, resolveMembers } from "./hosts";
+import { type Host, listGateways, resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
 import { pairedAddress } from "./openstack";
 import { secondMetronomePort } from "./placements";
@@ -27,12 +27,12 @@ ExecStopPost=${reload}
 `;
 const clientKinds: readonly ServiceKindName[] = ["metronome", "loadBalancer", "monitoring", "autoscaler", "frontPage"];
 
-/** Networks outside the site that Metronome's hosts admit; undefined for all. */
-export function metronomeNetworks({ metronome, openstack }: SiteConfig): string[] | undefined {
-    const declared = metronome?.access.networks;
+/** Networks outside the site that Metronome's hosts admit. */
+export function metronomeNetworks({ metronome, openstack }: SiteConfig): string[] {
+    const declared = metronome?.access.networks ?? [];
     // The machine that deploys the jobs is among the administrators.
     const admins = openstack?.security.admins ?? [];
-    return declared && [...new Set([...declared, ...admins])];
+    return [...new Set([...declared, ...admins])];
 }
 
 /** The admitted hosts, each with the users of the services that may connect from it. */
@@ -43,6 +43,7 @@ function findClients({ site, hosts }: PlanContext, services: readonly HostSpec[]
     const admit = (host: string, users: readonly ManagedUser[] = []): void => {
         clients.set(host, [...(clients.get(host) ?? []), ...users]);
     };
+    for (const { name } of listGateways(site, hosts)) admit(name);
     for (const { host, service, users } of services) {
         const { address = "", bastion } = hosts.get(host) ?? {};
         if (clientKinds.includes(service.kind)) admit(host, users);
@@ -105,7 +106,7 @@ export function planFirewalls(context: PlanContext, services: readonly HostSpec[
     const serverSets: RuleSet[] = [
         hostSet("clients", resolveHosts([...clients.keys()], hosts)),
         hostSet("agents", resolveHosts(agents, hosts)),
-        { name: "networks", type: "ipv4_addr", elements: metronomeNetworks(site) ?? ["0.0.0.0/0"], optional: [] },
+        { name: "networks", type: "ipv4_addr", elements: metronomeNetworks(site), optional: [] },
     ];
     return resolveHosts(guarded, hosts).map((host) => {
         const [isServer, isAgent] = [servers.includes(host.name), agents.includes(host.name)];

@@ -147,7 +147,39 @@ export function expandHosts(site: SiteConfig): ExpandedHosts {
     assignDistributions(site, hosts);
     const bastions = new Set(Array.from(hosts.values(), ({ bastion }) => bastion));
     const connect = (host: Host): Host => addJump(bastions.has(host.name) ? markBastion(host) : host, hosts);
-    return { hosts: new Map([...hosts].map(([name, host]) => [name, connect(host)])), issues };
+    return { hosts: withGateways(site, new Map([...hosts].map(([name, host]) => [name, connect(host)]))), issues };
+}
+
+const MAX_STAND_INS = 3;
+
+/**
+ * The registered hosts through which `up` and the verbs reach a port that refuses their own machine: the masters, which control the
+ * site anyway, or else a few others. A host behind a bastion gives way to that. Virtual machines need `admins` for SSH itself.
+ */
+export function listGateways(site: SiteConfig, hosts: ReadonlyMap<string, Host>): Host[] {
+    const { masters, metronome, marathon, pools } = site;
+    const isRegistered = ({ vm }: Host): boolean => vm === undefined;
+    const listStandIns = (): Host[] => {
+        const used = [metronome?.members, marathon?.members, ...Object.values(pools).map((pool) => pool.hosts)];
+        const preferred = resolveHosts(
+            used.flatMap((list) => list ?? []),
+            hosts,
+        );
+        return [...new Set([...preferred, ...hosts.values()])].filter(isRegistered).slice(0, MAX_STAND_INS);
+    };
+    const chosen = masters.members === undefined ? listStandIns() : resolveHosts(masters.members, hosts);
+    return [...new Set(chosen.map((host) => hosts.get(host.bastion ?? "") ?? host))].filter(isRegistered);
+}
+
+function withGateways(site: SiteConfig, hosts: Map<string, Host>): Map<string, Host> {
+    const gateways = listGateways(site, hosts)
+        .filter(({ offline }) => offline !== true)
+        .map(({ name, connection }) => ({ host: name, ...connection }));
+    // The site's bastions are admitted themselves.
+    const needsGateways = ({ vm, connection }: Host): boolean => !(vm ?? connection.jump ?? connection.isBastion);
+    for (const host of gateways.length === 0 ? [] : [...hosts.values()].filter(needsGateways))
+        hosts.set(host.name, { ...host, connection: { ...host.connection, gateways } });
+    return hosts;
 }
 
 /** Names that do not pair up with their hosts are left out: a check reports them. */

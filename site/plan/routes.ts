@@ -1,5 +1,6 @@
 /** How the administrator's machine reaches the servers of a site. */
 import { hasBastion, type Route, routeOf } from "../../clients/ssh/connection";
+import { omitUndefined } from "../../common/json";
 import type { SiteConfig } from "../schema";
 import { listServices } from "./services";
 import type { HostSpec, SchedulerPlan, SitePlan } from "./types";
@@ -12,7 +13,9 @@ interface PlannedSite {
 /** The route to all servers of a group: if one of them is behind a bastion, it leads to the others too. */
 export function routeToMembers(members: readonly Pick<HostSpec, "host" | "connection">[]): Route {
     const routes = members.map(({ host, connection }) => routeOf(connection, host)).filter(hasBastion);
-    return routes.find(({ tryDirect }) => tryDirect !== true) ?? routes[0] ?? {};
+    const route = routes.find(({ tryDirect }) => tryDirect !== true) ?? routes[0];
+    const gateways = members.find(({ connection }) => connection.gateways)?.connection.gateways;
+    return omitUndefined({ ...route, gateways });
 }
 
 /** The route to servers that the site uses, but does not run. They may be on either side of its bastion. */
@@ -22,7 +25,7 @@ export function routeToOthers({ site, plan }: PlannedSite): Route {
         proxyJump === undefined
             ? routeToMembers(listServices(plan))
             : routeOf({ address: "", proxyJump, privateKeyFile, knownHostsFile });
-    return hasBastion(route) ? { ...route, tryDirect: true } : {};
+    return hasBastion(route) ? { ...route, tryDirect: true } : route;
 }
 
 /** @param members none for `existing` servers */

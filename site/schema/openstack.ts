@@ -129,7 +129,7 @@ const securitySchema = z
             .array(cidrText("Network."))
             .default([])
             .describe(
-                "Networks that may use ZooKeeper, the masters, Marathon, the ports of tasks and all pages, e.g. for frameworks outside the site. Unless `metronome.access.networks` is set, they can also run jobs without a password. For browsers, use `webClients`.",
+                "Networks that may use ZooKeeper, the masters, Marathon, the ports of tasks and all pages, e.g. for frameworks outside the site. For browsers, use `webClients`.",
             ),
         webClients: z
             .array(cidrText("Network."))

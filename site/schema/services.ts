@@ -203,7 +203,7 @@ const metronomeAccessSchema = z
             )
             .optional()
             .describe(
-                "Networks that may run jobs, besides `openstack.security.admins`. The machine that runs Pulumi must be in one of them. Agents in them stay excluded, unless one is listed as `ADDRESS/32`. Default: the hosts admit every address that is not an agent's, and security groups admit `openstack.security.clients`.",
+                "Networks that may run jobs, besides `openstack.security.admins`. Agents in them stay excluded, unless one is listed as `ADDRESS/32`. Default: none; on bare metal, `up` and the verbs connect through SSH.",
             ),
         users: z
             .array(z.string().regex(/^[A-Za-z_][\w.-]*$/, { error: "must be a login name" }))

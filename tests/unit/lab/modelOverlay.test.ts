@@ -9,7 +9,7 @@ import { sha256Of } from "../../../programs/service/files";
 import { findStackPlaceholders } from "../../../site/checks/placeholders";
 import { parseStack } from "../../../site/load";
 import { applyOverlay, fillPlaceholders, listModelFiles, type Surroundings } from "../../e2e/support/model/overlay";
-import { changed, planOf, warningsOf } from "../site/sites";
+import { planOf } from "../site/sites";
 
 const root = join(__dirname, "../../..");
 const model = readFileSync(join(root, "Pulumi.prod.yaml"), "utf8");
@@ -72,10 +72,4 @@ test("no placeholder is left, and only their lines change in prod/", () => {
     const edited = texts.flatMap((text) => text.split("\n")).filter((line, index) => line !== filled[index]);
     expect(edited.filter((line) => !hasPlaceholder(line))).toEqual([]);
     expect([site, ...filled].filter(hasPlaceholder)).toEqual([]);
-});
-
-test("a model that loses its administrators with the cloud is warned that Metronome is out of reach", () => {
-    const closed = changed({ "metronome access networks": [] }, structuredClone(site));
-    const isWarned = [site, closed].map((one) => warningsOf(one).some(({ code }) => code === "METRONOME_CLOSED"));
-    expect(isWarned).toEqual([false, true]);
 });

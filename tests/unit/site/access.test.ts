@@ -105,7 +105,13 @@ describe("Metronome", () => {
 
     test("its hosts admit the site's clients, and agents among these admit only the clients' users", () => {
         const site = example({ loadBalancer: { hosts: ["build01"] }, monitoring: { hosts: ["arm01"] } });
-        expect(setOn(site, "mesos2", "clients")).toEqual(["10.0.0.2/31", "10.0.0.21/32", "10.0.1.1/32", "10.0.2.1/32"]);
+        expect(setOn(site, "mesos2", "clients")).toEqual([
+            "10.0.0.1/32",
+            "10.0.0.2/31",
+            "10.0.0.21/32",
+            "10.0.1.1/32",
+            "10.0.2.1/32",
+        ]);
         expect(setOn(site, "mesos2", "networks")).toEqual(["10.9.0.0/24"]);
         expect(["store1", "build01", "arm01", "build02"].map((host) => setOn(site, host, "users"))).toEqual([
             ["root", "mesos-store"],
@@ -115,8 +121,8 @@ describe("Metronome", () => {
         ]);
     });
 
-    test("without networks, administrators are not locked out; another agent does not restart Metronome", () => {
-        expect(setOn(example({ "metronome access": undefined }), "mesos2", "networks")).toEqual(["0.0.0.0/0"]);
+    test("without networks, nobody outside the site is admitted; another agent does not restart Metronome", () => {
+        expect(setOn(example({ "metronome access": undefined }), "mesos2", "networks")).toBeUndefined();
         const grown = example({ "pools services hosts": ["store1", "mesos1"] });
         expect(setOn(grown, "mesos2", "agents")).toContain("10.0.0.1/32");
         expect(planOf(grown).schedulers[1]).toEqual(planOf(example()).schedulers[1]);

@@ -73,6 +73,7 @@ test("a host's SSH settings override the site's field by field", () => {
         port: 2222,
         privateKeyFile: "/k",
         proxyJump: "gate",
+        gateways: plan.masters.members.map(({ host, connection }) => ({ host, ...connection, gateways: undefined })),
     });
     expect(plan.masters.members[0]?.connection.user).toBe("admin");
 });

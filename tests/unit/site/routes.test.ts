@@ -21,9 +21,15 @@ function plan(ssh: object, marathon: object = { members: ["m1", "m2"] }) {
 const existing = { existing: { urls: ["http://marathon.example.org:8080"] } };
 const m1 = { host: "m1", address: "10.0.0.1", user: "root", port: 22 };
 
-test("a site without a bastion leaves the route to the SSH configuration, and records no paths", () => {
-    expect(routeToScheduler(plan({ privateKeyFile: "/k" }), "marathon")).toEqual({});
-    expect(routeToScheduler(plan({ privateKeyFile: "/k" }, existing), "marathon")).toEqual({});
+test("without a bastion, the SSH configuration decides, and a port that refuses is reached through a master", () => {
+    const gateways = [1, 2, 3].map((n) => ({ ...m1, host: `m${n}`, address: `10.0.0.${n}`, privateKeyFile: "/k" }));
+    const route = routeToScheduler(plan({ privateKeyFile: "/k" }), "marathon");
+    expect(route).toEqual({ gateways });
+    expect(routeToScheduler(plan({ privateKeyFile: "/k" }, existing), "marathon")).toEqual({ gateways });
+    expect(listWays("10.0.0.2", 8080, route).at(-1)).toMatchObject({
+        kind: "gateway",
+        gateways: [{ name: "m2" }, { name: "m1" }, { name: "m3" }],
+    });
 });
 
 test("the bastion leads to all members, also if it is the first of them", () => {

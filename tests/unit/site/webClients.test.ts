@@ -33,7 +33,7 @@ describe.each([{}, { "openstack security hostNetworks": undefined }, { "openstac
         });
 
         test.each([
-            [undefined, true],
+            [undefined, false],
             [[], false],
             [[GATEWAYS], true],
         ])("Metronome with the networks %j admits clients: %j", (networks, isAdmitted) => {
@@ -62,10 +62,11 @@ test.each([[undefined], [[]]])("webClients: %j adds no address group to a deploy
 
 test.each<[Tree, string[]]>([
     [{}, []],
-    [{ "metronome access": undefined }, ["CLIENTS_RUN_JOBS clients"]],
     [{ "metronome access restricted": false }, ["CLIENTS_RUN_JOBS clients"]],
-    [{ "metronome access": undefined, "openstack security clients": [] }, []],
-    [{ metronome: { members: ["alimetal01"] }, "openstack security clients": [] }, ["CLIENTS_RUN_JOBS webClients"]],
+    [
+        { metronome: { members: ["alimetal01"], access: { restricted: false } }, "openstack security clients": [] },
+        ["CLIENTS_RUN_JOBS webClients"],
+    ],
     [{ "openstack security webClients": undefined }, ["CLIENTS_BEYOND_WEB clients"]],
     [{ "openstack security webClients": [] }, []],
     [{ "openstack security webClients": ["0.0.0.0/0"] }, ["OPEN_TO_ALL webClients[0]"]],
