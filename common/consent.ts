@@ -1,4 +1,4 @@
-/** A consent allows one effect on one thing: `CLUSTER:EFFECT:THING`. The cluster's name alone allows all. See docs/consents.md. */
+/** A consent allows one effect on one thing: `CLUSTER:EFFECT:THING`. See docs/consents.md. */
 import { isRunFor, readRunContext } from "./runContext";
 
 export const consentEffects = [
@@ -45,15 +45,8 @@ export function confirms(
     thing: string,
 ): boolean {
     const given = isRunFor("autoscale") ? [] : [...parseConsents(confirm), ...readVariableConsents()];
-    return given.includes(cluster) || given.includes(consentTo(cluster, effect, thing));
+    return given.includes(consentTo(cluster, effect, thing));
 }
-
-/** For a loss that scripts with the cluster's name alone have never accepted. */
-export const confirmsByName = (
-    { cluster, confirm }: Parameters<typeof confirms>[0],
-    effect: Effect,
-    thing: string,
-): boolean => [...parseConsents(confirm), ...readVariableConsents()].includes(consentTo(cluster, effect, thing));
 
 /** The end of a refusal's fix. */
 export function adviseConsent(cluster: string, effect: Effect, ...things: readonly string[]): string {

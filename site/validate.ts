@@ -99,13 +99,10 @@ function checkWorkloads(input: CheckInput, report: Report): void {
 function checkConfirm({ site: { confirm, cluster } }: CheckInput, report: Report): void {
     if (confirm === undefined) return;
     const wrong = parseConsents(confirm).filter((text) => !isNarrowConsent(text) || !text.startsWith(`${cluster}:`));
-    if (confirm === cluster || wrong.length === 0)
-        report.addWarning(
-            "CONFIRM_SET",
-            "confirm",
-            confirm === cluster ? "changes that lose data are allowed" : "refused changes are allowed",
-            { fix: "remove it after the change" },
-        );
+    if (wrong.length === 0)
+        report.addWarning("CONFIRM_SET", "confirm", "refused changes are allowed", {
+            fix: "remove it after the change",
+        });
     else
         report.addError("CONFIRM_NAME", "confirm", "is not a consent for this cluster", {
             value: wrong.join(),

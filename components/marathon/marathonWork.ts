@@ -3,6 +3,7 @@ import { factsFromFlags, normalizeApp, normalizePod } from "../../clients/marath
 import { isResident } from "../../clients/marathon/definitions/defaults";
 import { hasMesosCheck } from "../../clients/marathon/definitions/upgrade";
 import { ownerGroupOf } from "../../clients/marathon/owners";
+import { confirms } from "../../common/consent";
 import { omitKeys } from "../../common/json";
 import {
     MarathonApp,
@@ -46,10 +47,10 @@ export interface MarathonWorkArgs {
     readonly agents?: MastersArgs;
     /** Masters that are asked for orphaned volumes, and why health checks fail. @default - those of `agents` */
     readonly mesos?: MastersArgs;
-    /** Name of the cluster, which a confirmation repeats. */
+    /** @default - items with persistent volumes are protected */
     readonly cluster?: string;
-    /** Persistent volumes may be destroyed with their data. @default false */
-    readonly confirmed?: boolean;
+    /** The declaration's consents. @default - none */
+    readonly confirm?: string;
     /** Another stack runs Marathon, so this one records which apps are its own. @default false */
     readonly sharesMarathon?: boolean;
     /** Load balancers that must serve the apps which ask for them. @default - none is asked */
@@ -62,7 +63,7 @@ export interface MarathonWorkArgs {
 
 export type MarathonItemArgs = Pick<
     MarathonWorkArgs,
-    "server" | "secret" | "agents" | "mesos" | "cluster" | "confirmed" | "balancers" | "sharesMarathon"
+    "server" | "secret" | "agents" | "mesos" | "cluster" | "confirm" | "balancers" | "sharesMarathon"
 >;
 
 type DeploymentArgs = Pick<MarathonDefinitionArgs, "server" | "timeoutSec" | "onFailure" | "crashLoopSec">;
@@ -103,12 +104,14 @@ export function createMarathonItem(
 ): pulumi.CustomResource {
     const definition = fillDefinition(item.definition, args.secret);
     const Item = item.kind === "app" ? MarathonApp : MarathonPod;
-    const confirmed = args.confirmed === true ? true : undefined;
     const hasVolumes = isResident(item.definition);
-    const volumeArgs = hasVolumes ? { cluster: args.cluster, volumeApps } : {};
+    const { cluster, confirm } = args;
+    const isRemovable =
+        cluster !== undefined && (areVolumesGuarded() || confirms({ cluster, confirm }, "volumes", item.id));
+    const volumeArgs = hasVolumes ? { cluster, volumeApps } : {};
     const volumeOpts = {
         // Marathon deletes the volumes with the app.
-        protect: protectIf(confirmed !== true && !(areVolumesGuarded() && args.cluster !== undefined)),
+        protect: protectIf(!isRemovable),
         // After `up --replace`, the engine would otherwise try the refused deletion again in every run.
         deleteBeforeReplace: true,
     };
@@ -125,7 +128,6 @@ export function createMarathonItem(
             definition,
             agents: args.agents,
             mesos,
-            confirmed,
             ...volumeArgs,
             balancers,
             shared: args.sharesMarathon,

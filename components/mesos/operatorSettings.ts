@@ -1,6 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
+import { confirms } from "../../common/consent";
 import { formatRanges } from "../../common/ranges";
 import { type MastersArgs, MesosMaintenance, MesosQuota, MesosReservation, MesosWeight } from "../../provider/sdk";
+import { nameReservation } from "../../site/change/volumes/risks";
 import type { WorkPlan } from "../../site/plan/work";
 import { adoptImported } from "../shared/imported";
 import { protectIf } from "../shared/protection";
@@ -9,10 +11,9 @@ import { scopedName } from "../shared/scope";
 
 export interface OperatorSettingsArgs extends Pick<WorkPlan, "quotas" | "weights" | "maintenance" | "reservations"> {
     readonly masters: MastersArgs;
-    /** Name of the cluster, which a confirmation repeats. */
     readonly cluster: string;
-    /** The stack file allows changes that lose data, such as deleting volumes. */
-    readonly confirmed: boolean;
+    /** The declaration's consents. @default - none */
+    readonly confirm?: string;
     /** Resources that must exist before the masters answer. */
     readonly after: readonly pulumi.Resource[];
     /** Agent pools by name. Resources are reserved after all agents of the pool are configured. */
@@ -45,10 +46,11 @@ export class OperatorSettings extends pulumi.ComponentResource {
 
     private createReservation(
         { name, hostname, role, resources, ports, labels, volumes, pool }: WorkPlan["reservations"][number],
-        { masters, cluster, confirmed, after, pools }: OperatorSettingsArgs,
+        { masters, cluster, confirm, after, pools }: OperatorSettingsArgs,
     ): void {
         const agents = pools.get(pool ?? "");
         const hasVolumes = Object.keys(volumes).length > 0;
+        const isConfirmed = confirms({ cluster, confirm }, "volumes", nameReservation({ role, hostname }));
         declaredDeployment(this).reservations.push({ hostname, role, labels, volumes });
         new MesosReservation(
             scopedName(this, name),
@@ -61,13 +63,12 @@ export class OperatorSettings extends pulumi.ComponentResource {
                 labels: Object.keys(labels).length > 0 ? labels : undefined,
                 volumes: hasVolumes ? volumes : undefined,
                 cluster,
-                confirmed,
             },
             {
                 parent: this,
                 dependsOn: agents === undefined ? [...after] : [...after, agents],
                 // Deleting a volume deletes its data.
-                protect: protectIf(hasVolumes && !confirmed && !areVolumesGuarded()),
+                protect: protectIf(hasVolumes && !isConfirmed && !areVolumesGuarded()),
                 // After `up --replace`, the engine would otherwise try the refused deletion again in every run.
                 deleteBeforeReplace: hasVolumes || undefined,
             },

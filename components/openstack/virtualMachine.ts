@@ -1,6 +1,6 @@
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
-import { adviseConsent, consentTo, parseConsents, readVariableConsents } from "../../common/consent";
+import { adviseConsent, confirms } from "../../common/consent";
 import { asString } from "../../common/json";
 import { type ConnectionArgs, Machine, type MachineArgs } from "../../provider/sdk";
 import { siteMark } from "../../site/plan/cloudNames";
@@ -128,12 +128,9 @@ export class VirtualMachine implements IHost {
         return scopedName(this.args.project, name);
     }
 
-    /** The cluster's bare name counts only in the declaration: released versions moved no machine for the variable. */
     private mayMove(part: string): boolean {
-        const { cluster, confirm, plan } = this.args;
-        const consent =
-            part === "data" ? consentTo(cluster, "data", `${plan.host}-data`) : consentTo(cluster, "move", plan.host);
-        return confirm === cluster || [...parseConsents(confirm), ...readVariableConsents()].includes(consent);
+        const { host } = this.args.plan;
+        return part === "data" ? confirms(this.args, "data", `${host}-data`) : confirms(this.args, "move", host);
     }
 
     /** These changes need a consent, because they may move or lose data. */

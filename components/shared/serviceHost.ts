@@ -73,7 +73,7 @@ export function createHostConfig(
 ): HostConfig {
     declaredDeployment(opts.parent).services.push(spec);
     const { protect, ...args } = spec;
-    const { cluster, confirm } = site.plan;
+    const { cluster } = site.plan;
     const { testTasks } = spec.rollout;
     const dependencies = [...hostDependencies([spec], site), ...opts.dependsOn];
     const pool = spec.service.kind === "mesosAgent" ? spec.service.pool : undefined;
@@ -93,7 +93,6 @@ export function createHostConfig(
         setupSteps: site.setup?.listRecords(spec.host),
         established: isEstablished(spec.service, () => readRecorded(findScope(opts.parent))) || undefined,
         siteVersions: site.packages?.findSiteVersions(spec),
-        confirmed: confirm === cluster,
         cluster,
     };
     const service = new HostConfig(

@@ -7,7 +7,6 @@ import { isRunFor, readRunContext } from "../../common/runContext";
 import { encodeFact } from "../../provider/facts";
 import type { CheckVolumesArgs, CheckVolumesResult } from "../../provider/functions/checkVolumes";
 import { findPending } from "../../provider/pending";
-import { isLossConfirmed } from "../../provider/resources/resource";
 import { readVolumeAccess, type VolumeAccess } from "../../provider/volumes/access";
 import type { SitePlan } from "../../site";
 import {
@@ -84,11 +83,8 @@ async function checkRun(site: GuardedSite, failed: readonly string[]): Promise<v
     const { plan, owner, resources } = site;
     const { cluster, confirm } = plan;
     const risks = findRisks(site, failed);
-    // A confirmation is never meant for the autoscaler.
-    const isConfirmed = !isRunFor("autoscale") && isLossConfirmed({ cluster, confirmed: confirm === cluster });
     const args: CheckVolumesArgs = {
         cluster: findScope(owner)?.name === undefined ? undefined : cluster,
-        isConfirmed,
         consents: isRunFor("autoscale") ? [] : parseConsents(confirm),
         risks,
         expected: listExpectedVolumes(readDeployment(resources)),

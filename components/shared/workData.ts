@@ -62,7 +62,6 @@ class SiteData extends pulumi.ComponentResource {
                     marathon: app === undefined ? undefined : site.marathon,
                     backup,
                     witnesses: backup === undefined ? undefined : plan.backups.slice(0, WITNESSES).map(describe),
-                    confirmed: plan.confirm === plan.cluster,
                 },
                 { parent: this, dependsOn: orderDependencies(spec.host, after, site) },
             );

@@ -261,7 +261,7 @@ export class Site {
         if (marathon !== undefined && (!isNamed || work.items.length + work.groups.length > 0)) {
             // Apps are compared with the agents of the stack, or with those that the masters report.
             const agents = plan.pools.length === 0 ? { agents: this.mastersArgs() } : { mesos: this.mastersArgs() };
-            const confirmation = { cluster: plan.cluster, confirmed: plan.confirm === plan.cluster };
+            const confirmation = { cluster: plan.cluster, confirm: plan.confirm };
             new MarathonWork(
                 scoped("marathon"),
                 { ...work, ...marathon, ...agents, ...confirmation, waitForPools },
@@ -298,7 +298,7 @@ export class Site {
             ...work,
             masters: this.mastersArgs(),
             cluster: plan.cluster,
-            confirmed: plan.confirm === plan.cluster,
+            confirm: plan.confirm,
             after: this.masters.ready,
             pools,
         };

@@ -1,6 +1,6 @@
 /** Makes and lists the snapshots of `backup.data`, and reads their ages. */
 import type { Ssh } from "../../clients/ssh/ssh";
-import { confirmsByName } from "../../common/consent";
+import { confirms } from "../../common/consent";
 import { firstLine, UserError } from "../../common/errors";
 import { lookUp, type Lookup } from "../../common/lookup";
 import { dataPaths } from "../../site/plan/backupPaths";
@@ -35,7 +35,7 @@ async function runOnDataHosts(
 
 export const saveData = (context: RescueContext): Promise<void> =>
     runOnDataHosts(context, (store, host) => {
-        const startsOver = confirmsByName(context.site.plan, "empty", `${store.set.name}@${host}`);
+        const startsOver = confirms(context.site.plan, "empty", `${store.set.name}@${host}`);
         return store.save(host, startsOver ? "start-over" : "save");
     });
 

@@ -2,7 +2,7 @@
 import type { OperatorApi } from "../../clients/mesos/client";
 import { listOrphans, listReservations } from "../../clients/mesos/orphans";
 import { formatVolume } from "../../clients/mesos/volumes";
-import { adviseConsent, confirmsByName } from "../../common/consent";
+import { adviseConsent, confirms } from "../../common/consent";
 import { firstLine, UsageError, UserError } from "../../common/errors";
 import { asObject, type JsonObject } from "../../common/json";
 import { pollUntil } from "../../common/poll";
@@ -51,7 +51,7 @@ export async function discardOrphans(
             `"${id}" is not the id of a framework without a scheduler\n  allowed: ${orphans.map((other) => other.id).join(", ") || "nothing, because there are no orphans"}`,
         );
     const losses = [formatCount(orphan.taskIds.length, "task"), ...orphan.volumes.map(formatVolume)];
-    if (!confirmsByName(site, "forget", id))
+    if (!confirms(site, "forget", id))
         throw new UserError(
             `nothing was changed: this ends ${orphan.name ?? "the framework"} for good, and deletes:\n${losses.map((line) => `    ${line}\n`).join("")}  fix: if its scheduler is not merely down, ${adviseConsent(site.cluster, "forget", id)}`,
         );

@@ -11,8 +11,7 @@ import type { Properties } from "../wire";
 export interface CheckVolumesArgs {
     /** @default - the site has no name, and every other site of the program has its own verdict */
     readonly cluster?: string;
-    /** Holds for all deletions of the site in this run. */
-    readonly isConfirmed: boolean;
+    /** They hold for all deletions of the site in this run. */
     readonly consents?: readonly string[];
     readonly risks: readonly VolumeRisk[];
     readonly expected: readonly ExpectedVolume[];
@@ -28,7 +27,7 @@ export interface CheckVolumesResult {
 export const checkVolumes =
     (sources: VolumeSources): PluginFunction =>
     async (args) => {
-        const { cluster, isConfirmed, consents, risks, expected, access } = args as unknown as CheckVolumesArgs;
+        const { cluster, consents, risks, expected, access } = args as unknown as CheckVolumesArgs;
         const inventory = await takeInventory(
             sources,
             access,
@@ -41,6 +40,6 @@ export const checkVolumes =
             if (loss !== undefined) losses.push(loss);
             else if (risk.scope.app !== undefined) emptyApps.push(risk.scope.app);
         }
-        setVerdict({ isConfirmed, consents, emptyApps }, cluster);
+        setVerdict({ consents, emptyApps }, cluster);
         return { losses, problems: inventory.problems } as unknown as Properties;
     };

@@ -1,17 +1,11 @@
-/**
- * The consents of this run. A deletion gets only the inputs of the last run, whose `confirmed` may be out of date either
- * way, so the program's check leaves its verdict here.
- */
+/** The consents of this run. A deletion gets only the inputs of the last run, so the program's check leaves its verdict here. */
 import { formatVolume, type PersistentVolume } from "../../clients/mesos/volumes";
 import { consentTo, type Effect, readRunConsents } from "../../common/consent";
 import { UserError } from "../../common/errors";
 import { readRunContext } from "../../common/runContext";
 import { adviseOnLosses, formatRefusal, type VolumeLoss } from "../../site/change/volumes/losses";
-import { isLossConfirmed } from "../resources/resource";
 
 interface Verdict {
-    /** By the cluster's bare name, which allows everything. */
-    readonly isConfirmed: boolean;
     /** Those of the declaration. @default - none */
     readonly consents?: readonly string[];
     /** Apps and pods that declare volumes, but have none on any agent. */
@@ -27,18 +21,13 @@ export function setVerdict(given: Verdict | undefined, cluster?: string): void {
     verdicts.set(cluster, given);
 }
 
-interface Confirmation {
-    readonly confirmed: boolean;
+interface ClusterMember {
     readonly cluster: string;
 }
 
 /** Whether this run has exactly this consent. The state never records one, so it cannot outlast its declaration. */
-export const hasConsent = ({ cluster }: Pick<Confirmation, "cluster">, effect: Effect, thing: string): boolean =>
+export const hasConsent = ({ cluster }: ClusterMember, effect: Effect, thing: string): boolean =>
     [...readRunConsents(), ...(findVerdict(cluster)?.consents ?? [])].includes(consentTo(cluster, effect, thing));
-
-/** For a resource that is created or changed. */
-export const allowsChange = (inputs: Confirmation, effect: Effect, thing: string): boolean =>
-    isLossConfirmed(inputs) || hasConsent(inputs, effect, thing);
 
 /** Members of elastic pools whose machines the cloud has lost, or has in a zone that is down. */
 const givenUp = new Set<string>();
@@ -50,14 +39,8 @@ export const isGivenUp = (cluster: string, host: string): boolean =>
     givenUp.has(`${cluster} ${host}`) || readRunContext().resize?.lost?.includes(host) === true;
 
 /** For a resource that is being deleted. @param recorded its inputs of the last run */
-export const allowsRemoval = (recorded: Confirmation, effect: Effect, thing: string): boolean =>
-    mayLoseData(recorded) ||
-    hasConsent(recorded, effect, thing) ||
-    (effect === "forget" && isGivenUp(recorded.cluster, thing));
-
-/** The same for the cluster's bare name alone. */
-export const mayLoseData = (recorded: Confirmation): boolean =>
-    findVerdict(recorded.cluster)?.isConfirmed ?? isLossConfirmed(recorded);
+export const allowsRemoval = (recorded: ClusterMember, effect: Effect, thing: string): boolean =>
+    hasConsent(recorded, effect, thing) || (effect === "forget" && isGivenUp(recorded.cluster, thing));
 
 export const isEmptyApp = (id: string, cluster: string): boolean =>
     findVerdict(cluster)?.emptyApps.includes(id) === true;
@@ -65,9 +48,9 @@ export const isEmptyApp = (id: string, cluster: string): boolean =>
 /** For an app or pod that names no cluster. It may be in any site of the program, so the consent of any cluster counts. */
 export function allowsRemovalAnywhere(id: string): boolean {
     const found = [...verdicts.values()].filter((verdict) => verdict !== undefined);
-    if (found.some(({ isConfirmed, emptyApps }) => isConfirmed || emptyApps.includes(id))) return true;
-    return [...readRunConsents(), ...found.flatMap(({ consents = [] }) => consents)].some(
-        (consent) => !consent.includes(":") || consent.endsWith(consentTo("", "volumes", id)),
+    if (found.some(({ emptyApps }) => emptyApps.includes(id))) return true;
+    return [...readRunConsents(), ...found.flatMap(({ consents = [] }) => consents)].some((consent) =>
+        consent.endsWith(consentTo("", "volumes", id)),
     );
 }
 

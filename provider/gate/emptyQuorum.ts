@@ -19,7 +19,7 @@ import type { HostConfigInputs } from "../host/config";
 import { dataPaths, inspectHost, type Observation } from "../host/inspect";
 import { isServing } from "../rollout/order";
 import type { PreparedHost, Strategy } from "../rollout/strategy";
-import { allowsChange, hasConsent } from "./consent";
+import { hasConsent } from "./consent";
 
 type Quorum = ZooKeeperService | MasterService;
 type RoleReader = Pick<Strategy, "readRoles">;
@@ -111,7 +111,7 @@ export class EmptyQuorumGate {
     private refuse({ config, warn }: Start, { reason, fix }: Objection): void {
         // The schedulers keep their state in ZooKeeper, so they start over with it.
         const thing = quorumOf(config) === undefined ? config.rollout.tier : "cluster";
-        if (!allowsChange(config, "empty", thing) && !hasConsent(config, "empty", "cluster"))
+        if (!hasConsent(config, "empty", thing) && !hasConsent(config, "empty", "cluster"))
             throw new HostError(config.host, "not started", reason, `${fix}; ${startOver(config.cluster, thing)}`);
         warn(`starts, because that is confirmed, although ${reason}`);
     }
@@ -227,8 +227,7 @@ export function classifySecrets({ files, units }: HostConfigInputs, seen: Observ
 function refuseLostSecrets(members: readonly PreparedHost[]): void {
     const first = members[0]?.config;
     if (first === undefined || quorumOf(first) === undefined) return;
-    if (members.some(({ before, config }) => before !== undefined || allowsChange(config, "secrets", "cluster")))
-        return;
+    if (members.some(({ before, config }) => before !== undefined || hasConsent(config, "secrets", "cluster"))) return;
     const secrets = members.map(({ config, seen }) => classifySecrets(config, seen));
     if (!secrets.includes("different") || secrets.includes("same")) return;
     throw new HostError(

@@ -10,10 +10,10 @@ import { HostError, HostUnreachableError } from "../../common/errors";
 import { askTwice, type Lookup, lookUp } from "../../common/lookup";
 import { isRunFor } from "../../common/runContext";
 import type { HostConfigInputs } from "../host/config";
-import { type Context, isLossConfirmed } from "../resources/resource";
+import type { Context } from "../resources/resource";
 import { listVolumes, readDisk } from "../volumes/inventory";
 import { AgentBudget, keyOf } from "./budget";
-import { allowsChange, allowsRemoval, hasConsent, mayLoseData, refuseLoss, type VolumeLossError } from "./consent";
+import { allowsRemoval, hasConsent, refuseLoss, type VolumeLossError } from "./consent";
 import { findOnlyCopy, replacementTerms, requireSuccessor } from "./machines";
 import { requireKnown } from "./unknown";
 
@@ -24,9 +24,6 @@ export interface GateSources {
     /** Why a quorum cannot do without this member now; undefined if it can, and for other services. */
     findQuorumRefusal(config: HostConfigInputs): Promise<Error | undefined>;
 }
-
-/** A confirmation in the inputs of the last run counts only while the stack file still has it. */
-export const isRemovalConfirmed = (config: HostConfigInputs): boolean => isLossConfirmed(config) && mayLoseData(config);
 
 /**
  * A dead host's volumes are unknown. That stops the deletion of a machine whose disk still exists; a registered host keeps its disk,
@@ -74,7 +71,7 @@ export class Gate {
         for (const service of services) {
             this.checkMachine(service, context);
             await this.keepVolumes(service, `the machine of ${config.host} is replaced`);
-            const refusal = isRemovalConfirmed(service) ? undefined : await this.sources.findQuorumRefusal(service);
+            const refusal = await this.sources.findQuorumRefusal(service);
             if (refusal !== undefined) throw refusal;
         }
         for (const service of services) if (await this.mayBeServing(service)) this.budget.take(service);
@@ -87,16 +84,15 @@ export class Gate {
      * @throws {UserError} when `up` would refuse to replace the service's machine
      */
     public async previewReplacement(config: HostConfigInputs, context: Context): Promise<void> {
-        const before = this.replaced.get(keyOf(config))?.get(context.urn);
-        if (before === undefined) return;
-        const service = { ...before, confirmed: config.confirmed };
+        const service = this.replaced.get(keyOf(config))?.get(context.urn);
+        if (service === undefined) return;
         this.checkMachine(service, context);
-        const loss = allowsChange(config, "volumes", config.host)
+        const loss = hasConsent(config, "volumes", config.host)
             ? undefined
             : await this.previewVolumeLoss(service, `the machine of ${config.host} is replaced`, context);
         if (loss !== undefined) throw loss;
         // Not an error: the run may repair the other members first.
-        const refusal = isRemovalConfirmed(before) ? undefined : await this.sources.findQuorumRefusal(service);
+        const refusal = await this.sources.findQuorumRefusal(service);
         if (refusal instanceof HostError)
             context.log(
                 "warning",

@@ -2,7 +2,7 @@
 import { adviseConsent, type Effect } from "../../common/consent";
 import type { Issue } from "../../common/issue";
 import type { HostConfigInputs } from "../host/config";
-import { allowsChange } from "./consent";
+import { hasConsent } from "./consent";
 
 interface Waiver {
     readonly effect: Effect;
@@ -38,7 +38,7 @@ export function applyConsents(issues: readonly Issue[], config: HostConfigInputs
         const waiver = WAIVERS[issue.code];
         if (waiver === undefined) return issue;
         const thing = { host: config.host, tier: config.rollout.tier, path: issue.path }[waiver.of];
-        if (allowsChange(config, waiver.effect, thing)) return [];
+        if (hasConsent(config, waiver.effect, thing)) return [];
         const advice = `${waiver.purpose}, ${adviseConsent(config.cluster, waiver.effect, thing)}`;
         return { ...issue, fix: issue.fix === undefined ? advice : `${issue.fix}; ${advice}` };
     });

@@ -35,8 +35,6 @@ export interface HostConfigInputs extends Omit<HostSpec, "files" | "protect"> {
     readonly established?: boolean;
     /** Versions that the site runs, by package. A host that lacks the package gets that one. @default - the newest */
     readonly siteVersions?: Readonly<Record<string, string>>;
-    /** The stack file repeats the cluster's name, which allows changes that lose data. */
-    readonly confirmed: boolean;
     /** The cluster's name, for messages. */
     readonly cluster: string;
     /** The virtual machine: another instance is a new host. @default - a registered machine */
@@ -114,6 +112,7 @@ const CONTROL_ONLY: readonly string[] = [
     "stateOwner",
     "formerPassword",
     "established",
+    // Only states up to 1.4 have it.
     "confirmed",
     "cluster",
     "service.masters",

@@ -11,9 +11,9 @@ import { hasServed } from "../../site/deployed/established";
 import { placeOf } from "../../site/plan/hostSpec";
 import type { TurnFact } from "../facts";
 import { noteRefreshed } from "../functions/listRefreshed";
-import { allowsChange } from "../gate/consent";
+import { hasConsent } from "../gate/consent";
 import type { EmptyQuorumGate } from "../gate/emptyQuorum";
-import { type Gate, isRemovalConfirmed } from "../gate/gate";
+import { type Gate } from "../gate/gate";
 import type { UpdateGate } from "../gate/unfinishedUpdates";
 import {
     type HostConfigInputs,
@@ -51,7 +51,6 @@ import {
     type Context,
     type DiffResult,
     InitError,
-    isLossConfirmed,
     type ResourceType,
     type State,
     warnKeptAsRecorded,
@@ -91,7 +90,6 @@ export function hostConfigType(dependencies: HostConfigDependencies, readStatus?
     const failures = new Map<string, unknown>();
     const createRequest = (config: HostConfigInputs, context: Context): Omit<Request, "kind"> => ({
         config,
-        confirmed: isLossConfirmed(config),
         info: (line) => context.log("info", `${config.host}: ${line}`),
         warn: (line) => context.log("warning", `${config.host}: ${line}`),
     });
@@ -118,7 +116,7 @@ export function hostConfigType(dependencies: HostConfigDependencies, readStatus?
         if (
             before.service.kind !== "mesosAgent" ||
             config.service.kind !== "mesosAgent" ||
-            allowsChange(config, "volumes", config.host)
+            hasConsent(config, "volumes", config.host)
         )
             return undefined;
         const cause = findAgentCause(before, config);
@@ -231,7 +229,7 @@ export function hostConfigType(dependencies: HostConfigDependencies, readStatus?
             if (previous === undefined) return [];
             const before = parseHostConfig(previous);
             const issues = checkChange(before, config);
-            if (issues.length === 0 && !isLossConfirmed(config))
+            if (issues.length === 0)
                 issues.push(...((await dependencies.strategy(config).findObjections?.(config, before)) ?? []));
             if (issues.length > 0) {
                 dependencies.tier(config).noteRefusal(config.host);
@@ -351,7 +349,6 @@ export function hostConfigType(dependencies: HostConfigDependencies, readStatus?
             await dependencies.tier(config).submit({
                 ...createRequest(config, context),
                 kind: "remove",
-                confirmed: isRemovalConfirmed(config),
                 comesBack: gate.listReplaced(config).length > 0,
             });
         },

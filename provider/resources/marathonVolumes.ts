@@ -8,14 +8,14 @@ import { adviseConsent, type Effect } from "../../common/consent";
 import { asObject, asString, formatValue, objectsIn } from "../../common/json";
 import { lookUp } from "../../common/lookup";
 import { listItemVolumes } from "../../site/change/volumes/deployment";
-import { allowsChange, allowsRemoval, allowsRemovalAnywhere, isEmptyApp, refuseLoss } from "../gate/consent";
+import { allowsRemoval, allowsRemovalAnywhere, hasConsent, isEmptyApp, refuseLoss } from "../gate/consent";
 import { explainOrphanedVolumes } from "../gate/emptyQuorum";
 import { stackOf } from "../urn";
 import { findDifferences, type Properties } from "../wire";
 import { type CheckFailure, checkThat, refuseUnless, type Context, type ResourceType } from "./resource";
 
-const isConfirmed = ({ cluster, confirmed }: Properties, id: string, effect: Effect = "volumes"): boolean =>
-    allowsChange({ cluster: asString(cluster), confirmed: confirmed === true }, effect, id);
+const isConfirmed = ({ cluster, confirmed }: Partial<Properties>, id: string, effect: Effect = "volumes"): boolean =>
+    (cluster === undefined && confirmed === true) || hasConsent({ cluster: asString(cluster) }, effect, id);
 
 const formatConfirmation = ({ cluster }: Properties, id: string): string =>
     cluster === undefined ? "set `confirmed`" : adviseConsent(formatValue(cluster), "volumes", id);
@@ -26,7 +26,7 @@ export function checkVolumeLoss(previous: Properties, wanted: Properties, defini
     if (
         !isResident(before) ||
         isEmptyApp(before.id, asString(previous["cluster"])) ||
-        isConfirmed({ cluster: asString(previous["cluster"]), ...wanted }, before.id)
+        isConfirmed({ cluster: previous["cluster"], ...wanted }, before.id)
     )
         return [];
     const { kind, causes } = classifyChange(before, definition);
@@ -53,7 +53,7 @@ export function withDeletionCheck(type: ResourceType): ResourceType {
             const isAllowed =
                 inputs["cluster"] === undefined
                     ? confirmed || confirmedUrns.has(context.urn) || allowsRemovalAnywhere(id)
-                    : isEmptyApp(id, cluster) || allowsRemoval({ cluster, confirmed }, "volumes", id);
+                    : isEmptyApp(id, cluster) || allowsRemoval({ cluster }, "volumes", id);
             if (!isAllowed) {
                 const refusal = refuseLoss(`${id} is deleted`, listItemVolumes(asObject(definition)), cluster, id);
                 if (refusal !== undefined) throw refusal;

@@ -2,11 +2,9 @@
 import { UserError } from "../../common/errors";
 import { asNumber, type Json, asObject, omitUndefined, formatValue } from "../../common/json";
 import { mergeRanges, formatRanges, type NumberRange } from "../../common/ranges";
-import { nameReservation } from "../../site/change/volumes/risks";
-import { allowsChange } from "../gate/consent";
 import { findDifferences, type Properties } from "../wire";
 import { MASTERS_PROPERTIES, mastersOf, type OperatorDependencies } from "./mesosOperator";
-import { explainLoss, ReservationChange, type ReservationInputs } from "./reservationChange";
+import { explainLoss, mayLoseVolumes, ReservationChange, type ReservationInputs } from "./reservationChange";
 import { isEmpty, type Labels, SCALARS } from "./reservedResources";
 import { type CheckFailure, checkThat, diffProperties, type ResourceType } from "./resource";
 
@@ -28,7 +26,7 @@ function parseInputs(properties: Properties): ReservationInputs {
         labels: asObject(labels) as Labels,
         volumes: asObject(volumes) as unknown as ReservationInputs["volumes"],
         cluster: formatValue(cluster),
-        confirmed: confirmed === true,
+        confirmed: cluster === undefined && confirmed === true,
     };
 }
 
@@ -132,7 +130,7 @@ export function mesosReservationType({ connectMasters }: OperatorDependencies): 
             const inputs = parseInputs(properties);
             const before = parseInputs(previous ?? {});
             const lost = findLostVolumes(before, inputs);
-            const isAllowed = lost.length === 0 || allowsChange(inputs, "volumes", nameReservation(before));
+            const isAllowed = lost.length === 0 || mayLoseVolumes(inputs, before);
             const failures = [...checkInputs(inputs), ...checkThat(isAllowed, "volumes", explainLoss(lost, before))];
             if (failures.length > 0 || inputs.ports.length === 0) return failures;
             // As the master reports them: sorted and joined.

@@ -6,7 +6,7 @@ import { type JsonObject, omitUndefined } from "../../common/json";
 import { pollUntil, waitFor } from "../../common/poll";
 import { mergeRanges, type NumberRange } from "../../common/ranges";
 import { nameReservation } from "../../site/change/volumes/risks";
-import { allowsChange, allowsRemoval } from "../gate/consent";
+import { hasConsent } from "../gate/consent";
 import {
     type Amounts,
     findReservation,
@@ -31,8 +31,13 @@ export interface ReservationInputs {
     readonly labels: Labels;
     readonly volumes: Readonly<Record<string, Volume>>;
     readonly cluster: string;
+    /** Only without a cluster. */
     readonly confirmed: boolean;
 }
+
+/** @param reservation the one with the volumes */
+export const mayLoseVolumes = (wanted: ReservationInputs, reservation = wanted): boolean =>
+    wanted.confirmed || hasConsent(wanted, "volumes", nameReservation(reservation));
 
 /** What a change would destroy, without the fix. */
 export const describeLoss = (volumes: readonly string[], hostname: string): string =>
@@ -167,7 +172,7 @@ export class ReservationChange {
             const present = found.volumes[id];
             return present !== undefined && present.containerPath !== volumes[id]?.containerPath;
         });
-        if (obsolete.length > 0 && !allowsChange(this.wanted, "volumes", nameReservation(this.wanted)))
+        if (obsolete.length > 0 && !mayLoseVolumes(this.wanted))
             throw new UserError(explainLoss(obsolete, this.wanted));
         await this.destroyVolumes(agentId, obsolete, found);
         await this.reserveMissing(agentId, await this.waitForAgent());
@@ -185,7 +190,7 @@ export class ReservationChange {
         const { hostname, cluster } = this.wanted;
         const found = await this.waitForAgent(0);
         const ids = Object.keys(found.volumes);
-        if (ids.length > 0 && !allowsRemoval(this.wanted, "volumes", nameReservation(this.wanted)))
+        if (ids.length > 0 && !mayLoseVolumes(this.wanted))
             throw new UserError(
                 `${describeLoss(ids, hostname)}\n  fix: put the reservation back into the stack file; to lose the data all the same, ${adviseConsent(cluster, "volumes", nameReservation(this.wanted))}`,
             );

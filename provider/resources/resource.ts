@@ -1,6 +1,5 @@
 /** What a resource type must do, and what several of them share. The protocol is in `provider/server.ts`. */
 import type { Finding } from "../../clients/definitions/finding";
-import { readVariableConsents } from "../../common/consent";
 import { firstLine } from "../../common/errors";
 import { formatIssue, formatIssues } from "../../common/issue";
 import type { Fact } from "../facts";
@@ -147,10 +146,6 @@ export const keptInState = (secretOutputs?: readonly Path[]): Pick<ResourceType,
     read: (id, inputs, outputs) => Promise.resolve({ id, inputs, outputs, secretOutputs }),
     delete: () => Promise.resolve(),
 });
-
-/** Whether the cluster's bare name allows everything, in the stack file or in the environment. */
-export const isLossConfirmed = ({ confirmed, cluster }: { confirmed: boolean; cluster: string }): boolean =>
-    confirmed || readVariableConsents().includes(cluster);
 
 /** For a refresh that cannot check a resource. @param subject begins the message */
 export function warnKeptAsRecorded(context: Context, error: unknown, subject?: string): void {

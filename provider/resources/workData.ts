@@ -6,7 +6,7 @@ import { asNumber, UNKNOWN } from "../../common/json";
 import { askTwice } from "../../common/lookup";
 import { isRunFor } from "../../common/runContext";
 import { formatCount, formatDuration, formatMiB } from "../../common/wording";
-import { allowsChange, hasConsent } from "../gate/consent";
+import { hasConsent } from "../gate/consent";
 import { type Contents, type DataHost, Directory, findLastSave } from "../host/workData";
 import type { Properties } from "../wire";
 import { type MarathonDependencies, parseServer } from "./marathonServer";
@@ -25,7 +25,6 @@ interface Inputs {
     readonly marathon?: Properties;
     readonly backup?: string;
     readonly witnesses?: readonly DataHost[];
-    readonly confirmed?: boolean;
 }
 
 type Dependencies = Pick<MarathonDependencies, "connectMarathon"> & { readonly ssh: Ssh };
@@ -64,8 +63,7 @@ class Move {
     }
 
     private get mayStartEmpty(): boolean {
-        const { cluster, confirmed = false } = this.inputs;
-        return allowsChange({ cluster, confirmed }, "empty", this.thing);
+        return hasConsent(this.inputs, "empty", this.thing);
     }
 
     private warn(message: string): void {

@@ -6,7 +6,7 @@ import { firstLine, HostError } from "../../common/errors";
 import { lookUp } from "../../common/lookup";
 import { waitFor } from "../../common/poll";
 import { isOlderVersion } from "../../site/checks/versions";
-import { allowsChange } from "../gate/consent";
+import { hasConsent } from "../gate/consent";
 import type { Gate } from "../gate/gate";
 import { unknownError } from "../gate/unknown";
 import type { HostConfigInputs } from "../host/config";
@@ -107,7 +107,7 @@ export class AgentDrainer {
             const hasLeftWithMachine = this.gate
                 .listReplaced(host.config)
                 .some(({ service }) => service.kind === "marathon");
-            if (!hasLeftWithMachine && !allowsChange(host.config, "unchecked", host.host)) {
+            if (!hasLeftWithMachine && !hasConsent(host.config, "unchecked", host.host)) {
                 host.warn("takes no new tasks until this change is finished, or undone with up --refresh");
                 throw unknownError(host.config, "whether Marathon's tasks can start elsewhere", firstLine(error));
             }
@@ -128,7 +128,7 @@ export class AgentDrainer {
         const oldVersion = await this.findOldVersion(host.config, agent);
         if (oldVersion !== undefined) {
             const reason = `Mesos ${oldVersion} cannot drain agents`;
-            if (drained === true || !allowsChange(host.config, "tasks", host.host))
+            if (drained === true || !hasConsent(host.config, "tasks", host.host))
                 throw new HostError(host.host, "drain", reason, `install Mesos ${FIRST_DRAINING} or newer first`);
             host.warn(`${reason}: the agent's tasks end when it stops`);
             return;

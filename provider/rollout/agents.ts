@@ -7,7 +7,7 @@ import { firstLine } from "../../common/errors";
 import { type Issue, makeIssue } from "../../common/issue";
 import { askTwice, lookUp } from "../../common/lookup";
 import { isRefusedByMasters } from "../../site/change/secretChange";
-import { allowsChange, hasConsent } from "../gate/consent";
+import { hasConsent } from "../gate/consent";
 import type { Gate } from "../gate/gate";
 import { unknownError } from "../gate/unknown";
 import type { HostConfigInputs } from "../host/config";
@@ -83,7 +83,7 @@ export class AgentStrategy implements Strategy {
         const found = await lookUp(this.drainer.findAgent(config));
         const isRunning = Object.values(seen.units).some(({ active }) => active);
         const isHarmless = before === undefined || !isRunning || isRefusedByMasters(before.files, config.files);
-        if (found.kind === "unknown" && !isHarmless && !allowsChange(config, "unchecked", host))
+        if (found.kind === "unknown" && !isHarmless && !hasConsent(config, "unchecked", host))
             throw unknownError(config, "whether the agent could register again", found.reason);
         const agent = found.kind === "known" ? found.value : undefined;
         if (!isHarmless && agent?.active === true) this.gate.budget.take(config);
@@ -116,7 +116,7 @@ export class AgentStrategy implements Strategy {
     ): Promise<string[]> {
         const agents = await this.connect(config).listAgents();
         const refusal = refuseAgentLoss(agents, before, `the agent on ${host} gets a new id (${reason})`);
-        if (refusal !== undefined && !allowsChange(config, "volumes", host)) throw refusal;
+        if (refusal !== undefined && !hasConsent(config, "volumes", host)) throw refusal;
         const unfit = findUnfitReservations(agents, before, config);
         if (unfit.length > 0) warn("gives up its reservations, which do not fit its new resources");
         return unfit;
@@ -214,10 +214,7 @@ export class AgentStrategy implements Strategy {
             : { service: { ...active, drained: true }, drift: ["the master gives it no tasks: it was drained"] };
     }
 
-    public async prepareRemoval(
-        leaving: readonly PreparedHost[],
-        confirmed: boolean,
-    ): Promise<ReadonlyMap<string, Error>> {
+    public async prepareRemoval(leaving: readonly PreparedHost[]): Promise<ReadonlyMap<string, Error>> {
         // If the masters do not answer, each drain reports it.
         await this.drainer.deactivateAll(leaving).catch(() => undefined);
         const refusals = new Map<string, Error>();
@@ -227,7 +224,7 @@ export class AgentStrategy implements Strategy {
                 try {
                     await limit.run(() => this.drainAgent(host));
                 } catch (error) {
-                    if (confirmed || isForgotten(host) || hasConsent(host.config, "tasks", host.host))
+                    if (isForgotten(host) || hasConsent(host.config, "tasks", host.host))
                         host.warn(`is removed without being drained: ${firstLine(error)}`);
                     else refusals.set(host.host, removalError(host, error as Error));
                 }

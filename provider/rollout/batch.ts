@@ -12,8 +12,6 @@ export interface Request {
     readonly kind: "converge" | "remove";
     readonly config: HostConfigInputs;
     readonly before?: HostConfigInputs;
-    /** The loss of data is allowed. */
-    readonly confirmed: boolean;
     /** The service is removed because its machine is replaced, and will be created again. @default false */
     readonly comesBack?: boolean;
     readonly info: (line: string) => void;

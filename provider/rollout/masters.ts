@@ -23,7 +23,6 @@ import { requireKnown } from "../gate/unknown";
 import { applyConsents } from "../gate/waivers";
 import type { HostConfigInputs } from "../host/config";
 import { findPredecessor } from "../host/takeOver";
-import { isLossConfirmed } from "../resources/resource";
 import { isServing, type Role } from "./order";
 import type { QuorumService } from "./quorum";
 import type { PostponedChanges, PreparedHost } from "./strategy";
@@ -141,7 +140,7 @@ export class MasterQuorum implements QuorumService {
 
     public async prepareMember(host: PreparedHost): Promise<void> {
         const { config, before, role } = host;
-        if (before !== undefined && isServing(role) && !isLossConfirmed(config)) {
+        if (before !== undefined && isServing(role)) {
             const found = await lookUp(this.readObjections(config, before));
             const isSkipped = found.kind === "unknown" && hasConsent(config, "unchecked", "masters");
             const objections = isSkipped

@@ -230,15 +230,14 @@ export class QuorumStrategy implements Strategy {
 
     public async refuseAbsence(config: HostConfigInputs): Promise<Error | undefined> {
         const { host } = config;
-        return (await this.prepareRemoval([{ host, config, comesBack: true }], false)).get(host);
+        return (await this.prepareRemoval([{ host, config, comesBack: true }])).get(host);
     }
 
     public async prepareRemoval(
         leaving: readonly Pick<PreparedHost, "host" | "config" | "comesBack">[],
-        confirmed: boolean,
     ): Promise<ReadonlyMap<string, Error>> {
         const [first] = leaving;
-        if (first === undefined || confirmed || leaving.every(({ host, config }) => hasConsent(config, "quorum", host)))
+        if (first === undefined || leaving.every(({ host, config }) => hasConsent(config, "quorum", host)))
             return new Map();
         const members = this.service.listMembers(first.config).map(({ name }) => name);
         const roles = await this.confirmRoles(first.config);

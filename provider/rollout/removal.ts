@@ -80,7 +80,6 @@ async function inspectDeparture(removal: Removal, request: PendingRequest): Prom
     if (
         isGone ||
         isReplaced ||
-        request.confirmed ||
         allowsRemoval(config, "forget", config.host) ||
         comesBack === true ||
         (config.offline === true && isHarmless)
@@ -103,8 +102,7 @@ export async function removeBatch(batch: readonly PendingRequest[], removal: Rem
     // Not at the end of the whole service.
     for (const host of hosts)
         if (!host.isUnreachable && (host.comesBack === true || successors.length > 0)) await tools.updates?.admit(host);
-    const confirmed = departures.every(({ request }) => request.confirmed);
-    const refusals = (await strategy.prepareRemoval?.(hosts, confirmed, successors)) ?? new Map<string, Error>();
+    const refusals = (await strategy.prepareRemoval?.(hosts, successors)) ?? new Map<string, Error>();
     const leaving = hosts.filter(({ host }) => !refusals.has(host));
     const jobs = new Map<PreparedHost, HostJob>();
     for (const { host, problem } of departures)

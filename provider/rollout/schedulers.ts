@@ -153,7 +153,6 @@ export class SchedulerStrategy implements Strategy {
     /** Without its last server a framework's tasks would run unattended until Mesos kills them all. */
     public async prepareRemoval(
         leaving: readonly PreparedHost[],
-        confirmed: boolean,
         successors: readonly HostConfigInputs[] = [],
     ): Promise<ReadonlyMap<string, Error>> {
         const [first] = leaving;
@@ -166,7 +165,7 @@ export class SchedulerStrategy implements Strategy {
         if (refusal !== undefined) return new Map(leaving.map(({ host }) => [host, refusal]));
         const found = await lookUp(this.findFrameworks(first.config));
         const { tier } = first.config.rollout;
-        const mayEndTasks = confirmed || hasConsent(first.config, "tasks", tier);
+        const mayEndTasks = hasConsent(first.config, "tasks", tier);
         const frameworks =
             mayEndTasks && found.kind === "unknown"
                 ? []

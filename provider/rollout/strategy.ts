@@ -68,7 +68,6 @@ export interface Strategy {
      */
     prepareRemoval?(
         leaving: readonly PreparedHost[],
-        confirmed: boolean,
         successors?: readonly HostConfigInputs[],
     ): Promise<ReadonlyMap<string, Error>>;
     /**

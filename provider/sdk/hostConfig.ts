@@ -79,8 +79,6 @@ export interface HostConfigArgs extends Omit<HostSpec, "files" | "protect" | "mo
     readonly established?: boolean;
     /** Versions that the site runs, by package. A host that lacks the package gets that one. @default - the newest */
     readonly siteVersions?: Readonly<Record<string, string>>;
-    /** The stack file repeats the cluster's name, which allows changes that lose data. */
-    readonly confirmed: boolean;
     /** The cluster's name, for messages. */
     readonly cluster: string;
 }

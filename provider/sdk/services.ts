@@ -30,9 +30,9 @@ export interface MarathonDefinitionArgs<Definition = Record<string, unknown>> {
     readonly crashLoopSec?: number;
     /** Other stacks use the same server, so a preview warns if it takes over something that runs. @default false */
     readonly shared?: boolean;
-    /** Name of the cluster, which a confirmation repeats. */
+    /** Name of the cluster, with which its consents begin. */
     readonly cluster?: string;
-    /** Persistent volumes may be destroyed with their data. @default false */
+    /** Persistent volumes may be destroyed with their data. With `cluster`, only a consent allows that. @default false */
     readonly confirmed?: boolean;
     /** Ids of all declared apps with persistent volumes, to recognise one that was renamed. @default - a new id is a new app */
     readonly volumeApps?: readonly string[];
@@ -228,9 +228,9 @@ export interface MesosReservationArgs extends MastersInput {
     readonly labels?: Readonly<Record<string, string>>;
     /** Persistent volumes on the reserved disk, by id. @default - none */
     readonly volumes?: Readonly<Record<string, ReservedVolumeArgs>>;
-    /** Name of the cluster, which a confirmation repeats. */
+    /** Name of the cluster, with which its consents begin. */
     readonly cluster?: string;
-    /** Volumes may be destroyed with their data. @default false */
+    /** Volumes may be destroyed with their data. With `cluster`, only a consent allows that. @default false */
     readonly confirmed?: boolean;
 }
 

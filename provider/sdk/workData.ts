@@ -37,8 +37,6 @@ export interface WorkDataArgs {
     readonly backup?: string;
     /** Hosts with a backup timer, which can ask the store for the time of its last snapshot. @default - none */
     readonly witnesses?: readonly DataHostArgs[];
-    /** The stack file repeats the cluster's name, which allows changes that lose data. @default false */
-    readonly confirmed?: boolean;
 }
 
 /**

@@ -1,7 +1,6 @@
 /** An editor or a full disk can leave a file of apps or jobs empty, which must not remove what it declared. */
 import { makeIssue } from "../../common/issue";
 import type { WorkReport } from "../plan/workItems";
-import type { SiteConfig } from "../schema";
 import { isWork, recordedId, type StackState } from "./state";
 
 /** The state does not say which file declared what, so every removal counts. @returns empty if there is none */
@@ -17,7 +16,6 @@ function describeRemovals(declaredIds: readonly string[], state: StackState | un
 
 /** @param declaredIds of all apps, pods and jobs */
 export function checkEmptyFiles(
-    { confirm, cluster }: SiteConfig,
     files: readonly string[],
     declaredIds: readonly string[],
     state: StackState | undefined,
@@ -26,7 +24,7 @@ export function checkEmptyFiles(
     if (files.length === 0) return;
     const removed = describeRemovals(declaredIds, state);
     const message = `holds no definition${removed === "" ? "" : `, and ${removed} would be removed`}`;
-    const isRefused = removed !== "" && confirm !== cluster;
+    const isRefused = removed !== "";
     const fix = isRefused
         ? "restore its content; if the removal is meant, delete the file"
         : "delete the file: while it is empty, removing any app or job is refused";

@@ -1,5 +1,5 @@
 /** A site as the copy that `restore --rehearse` builds: it must not act in the original's name. */
-import { adviseConsent, confirmsByName } from "../../common/consent";
+import { adviseConsent, confirms } from "../../common/consent";
 import { type Issue, makeIssue } from "../../common/issue";
 import type { DeclaredJob } from "../checks/definitions/work";
 import type { CheckInput, Report } from "../checks/report";
@@ -17,7 +17,7 @@ export const REHEARSAL_MARK = { name: "rehearsal", length: 24 };
 
 /** The copy has the original's name and keys, so it would write to its backups, claim its shared address and repeat its work. */
 function checkPromotion(site: SiteConfig): Issue[] {
-    if (confirmsByName(site, "move", "rehearsal")) return [];
+    if (confirms(site, "move", "rehearsal")) return [];
     const message = "is missing, but this stack is a rehearsal: it would take over the original's backups and work";
     const fix = `put it back, or destroy the copy; if the original is gone for good, ${adviseConsent(site.cluster, "move", "rehearsal")}`;
     return [makeIssue("REHEARSAL_REMOVED", "rehearsal", message, { fix })];

@@ -322,7 +322,7 @@ export interface SitePlan {
         readonly agents: readonly (Endpoint & { readonly pool: string; readonly zone: string })[];
     };
     readonly warnings: readonly Issue[];
-    /** The cluster's name, if the stack file repeats it to allow changes that lose data. */
+    /** The stack file's consents, separated by commas. */
     readonly confirm?: string;
     /** Those that the outline for a query leaves out of its pools. @default - the plan is whole */
     readonly otherAgents?: readonly NamedAgent[];

@@ -306,7 +306,7 @@ export function planWork(
     const balancers = planBalancerAccess(site, plan);
     const plannedItems = planItems(site, items.map(withUser), balancers && state);
     const ids = [...items, ...checkedJobs].map(({ definition }) => definition.id);
-    checkEmptyFiles(site, files.emptyFiles, ids, state, report);
+    checkEmptyFiles(files.emptyFiles, ids, state, report);
     checkDefinitions({ site, items, jobs: checkedJobs }, report);
     const { windows, issues: windowIssues } = planWindows(site, plan, expand);
     report.issues.push(

@@ -115,7 +115,7 @@ async function runOnStack(
     const scope = parseScope(given);
     if (scope.isRefreshed) updateRunContext({ offline: readOfflineHosts(file) });
     // Of a part of the stack, the plugin checks each step.
-    if (command === "destroy" && !scope.isTargeted) Object.assign(env, await checkDestroy(stack, location));
+    if (command === "destroy" && !scope.isTargeted) await checkDestroy(stack, location);
     if (PREVIEW_COMMANDS.includes(command)) {
         const [context] = await Promise.all([preparePreview(stack), checkCheckout(location, stack, "warn")]);
         const display = wantsOwnDisplay(parseUp(args, given)) ? await options.createDisplay?.(location) : undefined;

@@ -70,7 +70,7 @@ function readDeclaration({ file, recorded }: StackLocation, field: "cluster" | "
 
 /** A mistyped consent would otherwise show only when its step is refused, half-way through the run. */
 function checkVariable(): void {
-    const wrong = readVariableConsents().find((text) => text.includes(":") && !isNarrowConsent(text));
+    const wrong = readVariableConsents().find((text) => !isNarrowConsent(text));
     if (wrong !== undefined)
         throw new DeploymentRefused(
             `nothing was changed: ${CONSENT_VARIABLE} has "${wrong}"\n  allowed: ${describeConsentForm("CLUSTER")}`,

@@ -1,6 +1,6 @@
 /** `destroy` does not run the program, so its check of persistent volumes is made here. */
 import type { RecordedResource } from "../../clients/pulumiState";
-import { confirms, CONSENT_VARIABLE } from "../../common/consent";
+import { confirms } from "../../common/consent";
 import { UserError } from "../../common/errors";
 import { asString } from "../../common/json";
 import { readVolumeAccess } from "../../provider/volumes/access";
@@ -12,7 +12,7 @@ import { says } from "../engine/formats";
 import { planStackFile, type StackLocation } from "../location";
 import { PulumiStack } from "../pulumiStack";
 
-const CONFIRMING_TYPES = /^mesos:index:(HostConfig|MarathonApp|MarathonPod|MesosReservation)$/;
+const TYPES_WITH_CLUSTER = /^mesos:index:(HostConfig|MarathonApp|MarathonPod|MesosReservation)$/;
 
 /** @throws {UserError} when the state cannot be read: the engine may succeed a moment later */
 const readResources = (stack: Pick<PulumiStack, "revealResources">): Promise<readonly RecordedResource[]> =>
@@ -25,22 +25,19 @@ const readResources = (stack: Pick<PulumiStack, "revealResources">): Promise<rea
         );
     });
 
-/**
- * @returns variables that pass a confirmation on to the plugin
- * @throws {UserError} if volumes would be lost without a confirmation
- */
+/** @throws {UserError} if volumes would be lost without a consent */
 export async function checkDestroy(
     stack: Pick<PulumiStack, "revealResources">,
     location: StackLocation,
     sources = liveVolumeSources,
-): Promise<NodeJS.ProcessEnv> {
+): Promise<void> {
     const resources = await readResources(stack);
     const recorded = resources.find(
-        ({ type, inputs }) => CONFIRMING_TYPES.test(type) && inputs?.["cluster"] !== undefined,
+        ({ type, inputs }) => TYPES_WITH_CLUSTER.test(type) && inputs?.["cluster"] !== undefined,
     )?.inputs;
     const deployment = readDeployment(resources);
     const risks = findVolumeRisks(deployment, readDeployment([]));
-    if (recorded === undefined || risks.length === 0) return {};
+    if (recorded === undefined || risks.length === 0) return;
     const inventory = await takeInventory(
         sources,
         readVolumeAccess(resources),
@@ -50,20 +47,18 @@ export async function checkDestroy(
     // The plugin refuses to delete an app that declares volumes, even if none was found. Better now than half-way.
     const known = { ...inventory, isComplete: false };
     const found = risks.flatMap((risk) => findLoss(risk, known, expected) ?? []);
-    if (found.length === 0) return {};
+    if (found.length === 0) return;
     const losses = [
         { cause: "the stack is destroyed", owner: "", volumes: [...new Set(found.flatMap(({ volumes }) => volumes))] },
     ];
     const cluster = asString(recorded["cluster"]);
-    // A site that a program declares has its `confirm` only in the state.
+    // A site that a program declares takes consents only from the variable.
     const { result } = planStackFile(location.file);
-    const recordedConfirm = recorded["confirmed"] === true ? cluster : undefined;
-    const confirm = "plan" in result ? result.plan.confirm : recordedConfirm;
+    const confirm = "plan" in result ? result.plan.confirm : undefined;
     const notes = risks.some((risk) => risk.isProtected)
         ? ["run up once before: the state still protects some of them"]
         : [];
     if (!found.every(({ owner }) => confirms({ cluster, confirm }, "volumes", owner)))
         throw new UserError(formatRefusal(losses, "nothing was changed", adviseOnLosses(cluster, found), ...notes));
     process.stderr.write(`warning: ${formatConfirmedLoss(losses)}\n`);
-    return confirm === cluster ? { [CONSENT_VARIABLE]: cluster } : {};
 }

@@ -243,7 +243,8 @@ test("restored: all masters are lost and come back from the older backup, and ev
 
     // Marathon owns the volumes again: they end with their apps.
     for (const name of ["db", "late"]) removeDefinition("apps", name);
-    expect(await pulumi(["up", ...NOW], { PULUMI_MESOS_CONFIRM: "lab" })).toMatchObject({ code: 0 });
+    const consents = "lab:volumes:/e2e/db,lab:volumes:/e2e/late";
+    expect(await pulumi(["up", ...NOW], { PULUMI_MESOS_CONFIRM: consents })).toMatchObject({ code: 0 });
     await expectVolumes();
 }, 1_200_000);
 

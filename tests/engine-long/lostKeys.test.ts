@@ -107,7 +107,7 @@ test("a stack of Pulumi Cloud is only removed on purpose, and its backup outlive
     expect(await run("config", "get", "principal-agent")).toBe("secret-of-principal-agent\n");
     await expect(run(...REMOVE)).rejects.toThrow("only Pulumi Cloud has the key");
 
-    env["PULUMI_MESOS_CONFIRM"] = "test";
+    env["PULUMI_MESOS_CONFIRM"] = "test:forget:key";
     await run(...REMOVE);
     await run(...RESTORE);
     await expectSecrets();

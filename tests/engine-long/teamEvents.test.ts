@@ -26,7 +26,7 @@ const EDITS = {
         agents: now.agents.filter((host) => now.agents.length === 1 || host !== (listDead(now)[0] ?? now.agents[0])),
     }),
     offline: (now) => ({ offline: listDead(now) }),
-    confirm: () => ({ confirm: "team" }),
+    confirm: () => ({ confirm: `team:forget:${AGENTS[0]}` }),
     fleet: () => ({ fleetFlag: (100 + ++serial) / 1000 }),
     /** Changes and creates apps, and deletes some. */
     crowd: ({ apps }) => {

@@ -151,11 +151,9 @@ export class TeamSite {
         return [...new Set(texts.flatMap((text) => /GC_DISK_HEADROOM=([\d.]+)/.exec(text)?.[1] ?? []).map(Number))];
     }
 
-    /** What runs, and the consents and marks that the state has. */
+    /** What runs, and the marks that the state has. */
     public describe(): string {
-        const marks = readFileSync(this.stateFile, "utf8").match(
-            /"(confirmed|offline)": ?true|GeneratedSecret::[\w-]+/g,
-        );
+        const marks = readFileSync(this.stateFile, "utf8").match(/"offline": ?true|GeneratedSecret::[\w-]+/g);
         return JSON.stringify([this.readApps(), AGENTS.map((host) => this.readRack(host)), [...new Set(marks)].sort()]);
     }
 }

@@ -86,7 +86,7 @@ test("a confirmed change names the volume, and does not confirm the next run; an
 
 test("one run with `confirm` removes app and host", async () => {
     rmSync(appFile(), { force: true });
-    declare({ "pools build": undefined, confirm: "lab" });
+    declare({ "pools build": undefined, confirm: "lab:volumes:bm4,lab:volumes:/shop/db" });
     expect(stack.up()).toMatchObject({ ok: true });
     expect(stack.done()).toContain("gone S-bm4");
     expect(await isDeployed()).toBe(false);

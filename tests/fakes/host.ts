@@ -49,7 +49,6 @@ export function hostConfig(host: string, service: Service, changes: Partial<Host
         files: { "/etc/thing.conf": file("a=1\n"), "/etc/notes": file("hello\n") },
         units: { "thing.service": { enabled: true, active: true, restartOn: ["/etc/thing.conf"] } },
         service,
-        confirmed: false,
         cluster: "test",
         ...changes,
     };

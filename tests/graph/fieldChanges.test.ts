@@ -15,9 +15,12 @@ import {
     serverHostSamples,
     zookeeperSamples,
 } from "../support/fieldSamples";
-import { changed, openstackSection, type Tree } from "../unit/site/sites";
+import { openstackSection, type Tree } from "../unit/site/sites";
 import { countRuns } from "../support/searches";
 import { type Outcome, tryChange } from "./fieldChanges/trial";
+import { forgetConsents, giveConsents } from "../support/consents";
+
+afterEach(forgetConsents);
 
 jest.mock("../../common/clock", () => {
     let now = 0;
@@ -130,7 +133,9 @@ test.each(changes.filter((change) => chosen.includes(change) || isAlwaysRun(chan
         if (section === "pools work" && outcome.promised["mesosAgent w1"]?.join() === "restart")
             expect(triedOnMesos).toContain(field.replace("overrides w1 ", "").split(" ")[0]);
         // The other confirmations accept a loss.
-        if (refusal?.endsWith("_OUTAGE") === true || refusal === "ZONE_MOVES")
-            expectKeptPromise(await tryChange(from, changed({ confirm: "fields" }, to)));
+        if (refusal?.endsWith("_OUTAGE") === true || refusal === "ZONE_MOVES") {
+            giveConsents("fields:outage:zookeeper,fields:outage:masters,fields:move:m1,fields:move:w1,fields:move:v1");
+            expectKeptPromise(await tryChange(from, to));
+        }
     },
 );

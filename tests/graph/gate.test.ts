@@ -9,7 +9,7 @@ useSimulatedTime();
 
 const site = declareSite();
 const large = { flavor: "large" };
-const confirm = { confirm: "sim" };
+const confirming = (consent: string) => ({ confirm: `sim:${consent}` });
 const instancesOf = (...hosts: string[]) => ({ replaces: hosts.map((host) => `${host}-instance`) });
 const listDeleted = ({ steps }: Outcome): string[] =>
     steps.flatMap((step) => /^delete (.+)-instance$/.exec(step)?.[1] ?? []);
@@ -120,7 +120,7 @@ describe("turns", () => {
         [{ heads: large }, /refused for the sake of/],
     ])("without them, the gate stops %j", async (change, reason) => {
         const spy = jest.spyOn(Turns.prototype, "waitForTurn").mockResolvedValue();
-        const { errors, fewest } = await simulation.up(declareSite({ ...change, site: confirm }));
+        const { errors, fewest } = await simulation.up(declareSite(change));
         spy.mockRestore();
         expect(errors[0]).toMatch(reason);
         expect(Math.min(...Object.values(fewest))).toBeGreaterThanOrEqual(2);
@@ -168,7 +168,11 @@ describe("the cloud", () => {
         expect(
             (await simulation.up(declareSite({ pool: { attributes: { rack: "r1" } } }), {}, failing(/cloud/))).errors,
         ).toEqual([]);
-        const confirmed = await simulation.up(declareSite({ workers: large, site: confirm }), {}, failing(/quotas/));
+        const confirmed = await simulation.up(
+            declareSite({ workers: large, site: confirming("unchecked:project/main") }),
+            {},
+            failing(/quotas/),
+        );
         expect(confirmed).toMatchObject({ errors: [], fewest: { mesosAgent: 2 } });
     });
 });
@@ -187,7 +191,9 @@ describe("data", () => {
             expect(await simulation.up(site, instancesOf("w1"))).toMatchObject(
                 refused(/the machine of w1 is replaced/),
             );
-            expect(listDeleted(await simulation.up(declareSite({ site: confirm }), instancesOf("w1")))).toEqual(["w1"]);
+            expect(
+                listDeleted(await simulation.up(declareSite({ site: confirming("volumes:w1") }), instancesOf("w1"))),
+            ).toEqual(["w1"]);
         },
     );
 
@@ -224,7 +230,7 @@ describe("data", () => {
     });
 
     test("a machine keeps all its services when one quorum cannot spare it, also after an earlier confirmation", async () => {
-        await simulation.up(declareSite({ site: confirm }));
+        await simulation.up(declareSite({ site: confirming("quorum:m1") }));
         Object.assign(simulation.world.services["m3"] ?? {}, { zookeeper: undefined });
         expect(await simulation.up(site, instancesOf("m1"))).toMatchObject(
             refused(/for the sake of the ZooKeeper ensemble/),
@@ -241,7 +247,7 @@ describe("data", () => {
             facts: [{ kind: "dataLoss" }],
         });
         expect(await alone.up(change)).toMatchObject(refused(/only copy/));
-        expect((await alone.up({ ...change, ...confirm })).errors).toEqual([]);
+        expect((await alone.up({ ...change, ...confirming("data:m1,sim:empty:cluster") })).errors).toEqual([]);
     });
 
     test.each([

@@ -17,7 +17,7 @@ async function registerBelowParent(): Promise<Registered[]> {
     writeFileSync(join(apps, "db.json"), JSON.stringify({ id: "/db", cmd: "serve", cpus: 0.1, mem: 32, container }));
     const site = changed({
         cluster: "kept",
-        confirm: "kept",
+        confirm: "kept:volumes:/db",
         openstack: openstackSection(),
         "openstack failureDomains a network": "n",
         "hosts vm1": {

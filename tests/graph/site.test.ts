@@ -354,7 +354,6 @@ describe("work from folders", () => {
             resources: { cpus: 0.5, disk: 100 },
             volumes: { data: { sizeMiB: 100, containerPath: "data" } },
             cluster: "lab",
-            confirmed: false,
         });
     });
 

@@ -87,7 +87,7 @@ describe("assigned addresses", () => {
         ["a master in place of another", { site: { masters: { members: ["m1", "m2", "new"] } } }],
         [
             "a ZooKeeper in place of another",
-            { site: { zookeeper: { members: { m1: 1, m2: 2, new: 4 } }, confirm: "sim" } },
+            { site: { zookeeper: { members: { m1: 1, m2: 2, new: 4 } }, confirm: "sim:outage:zookeeper" } },
         ],
     ])("the preview of %s has the same steps and facts as with a declared address", async (_title, shape) => {
         const preview = async (address: string | undefined) => {

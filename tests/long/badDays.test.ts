@@ -5,7 +5,7 @@
  * `PULUMI_MESOS_SEED` chooses another sequence, and `PULUMI_MESOS_RUNS` its length. A step's name has all that it does.
  */
 import fc from "fast-check";
-import { ChangingSite, CONFIRM } from "../e2e/support/changingSite";
+import { ChangingSite, consentToReplace } from "../e2e/support/changingSite";
 import { lab, on, powerOn } from "../e2e/support/hosts";
 import { killEngine } from "../e2e/support/interrupt";
 import { failingUp, refusedPreview, startUp, up, upWith } from "../e2e/support/stack";
@@ -96,7 +96,7 @@ const faults: Record<string, (step: Step) => Promise<void>> = {
         await lab("power-cut", lost);
         await site.declareSuccessor(lost);
         // If the host had the only Metronome, the preview and the update each wait 90 s for a new leader.
-        await upWith({ env: CONFIRM, timeoutSec: 900 }, "--refresh");
+        await upWith({ env: consentToReplace(lost), timeoutSec: 900 }, "--refresh");
         await powerOn(lost);
         await pause(15_000);
         expect(await site.countMasterNodes()).toEqual({ candidates: 3, replicas: 3 });

@@ -236,7 +236,9 @@ test("without the session in the stack file no task is left, and no message queu
         expect(refused.code).not.toBe(0);
     }
     expect(await since()).toEqual(before);
-    expect(await startPulumi(["up", ...NOW], { PULUMI_MESOS_CONFIRM: "lab" }).ended).toMatchObject({ code: 0 });
+    expect(
+        await startPulumi(["up", ...NOW], { PULUMI_MESOS_CONFIRM: "lab:tasks:frameworks.dds,lab:tasks:dds" }).ended,
+    ).toMatchObject({ code: 0 });
     await eventually("no trace", async () => ((await traces()).length === 0 ? true : undefined));
     expect(await tryOn(COMMANDER, "systemctl is-active mesos-dds")).toMatchObject({ code: 3 });
 });

@@ -126,7 +126,7 @@ describe("changes that would lose a volume", () => {
 
     test("one run with `confirm` deletes the app and its data", async () => {
         removeDefinition("apps", "db");
-        declareWork((site) => (site["confirm"] = "lab"));
+        declareWork((site) => (site["confirm"] = "lab:volumes:/e2e/db"));
         expect(await up()).toContain(VOLUME);
         await eventually("the volume is deleted", async () => !(await hasData()) || undefined, {
             timeoutSec: 150,

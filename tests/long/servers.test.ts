@@ -2,7 +2,7 @@
  * A site grows from one server to three and to five, as the manual describes it, and goes back to three. Then two of them are lost and
  * replaced. Data, agents and running tasks are kept throughout. The tests build on each other.
  */
-import { ChangingSite, CONFIRM } from "../e2e/support/changingSite";
+import { ChangingSite, consentToReplace } from "../e2e/support/changingSite";
 import { agentIds, agents, leaderBy, openSession, zookeeperMode } from "../e2e/support/endpoints";
 import { DIARY, expectUninterrupted, Framework, tearDownFrameworks } from "../e2e/support/framework";
 import { addressOf, AGENTS, lab, on, powerOn, PREFIX, QUORUM, tryOn } from "../e2e/support/hosts";
@@ -82,7 +82,7 @@ test("a site of one server grows to three: ZooKeeper member by member, the maste
 
     declareSize({ zookeeper: 3, masters: 3 });
     expect(await failingUp()).toMatch(/the registry of a single master cannot be extended/);
-    declareSize({ zookeeper: 3, masters: 3 }, { confirm: "lab" });
+    declareSize({ zookeeper: 3, masters: 3 }, { confirm: "lab:data:masters" });
     await up();
     await healthy();
     expect(await agentIds()).toEqual(ids);
@@ -90,7 +90,7 @@ test("a site of one server grows to three: ZooKeeper member by member, the maste
     await expectUninterrupted(TASK_HOST, "first");
     await framework.teardown();
 
-    // The word is taken out again, and nothing is left to do.
+    // The consent is taken out again, and nothing is left to do.
     declare();
     await up();
     await up("--refresh", "--expect-no-changes");
@@ -187,7 +187,7 @@ describe("a server of three is lost for good", () => {
         await site.declareSuccessor(lost);
         expect(await refusedPreview()).toMatch(/needs a short outage[^]*PULUMI_MESOS_CONFIRM=lab/);
         const twoLeaders = await site.findTwoLeaders(async () => {
-            await upWith({ env: CONFIRM }, "--refresh");
+            await upWith({ env: consentToReplace(lost) }, "--refresh");
             await site.waitUntilWorking();
             await powerOn(lost);
             const isMasterRunning = async () =>

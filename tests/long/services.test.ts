@@ -205,7 +205,7 @@ test("resources and a volume are reserved on a pool, outlive its agent, and are 
         /volume data of role services: .* on \w+\n[^]*confirm: lab/,
     );
     expect((await on(host, `cat ${file}`)).trim()).toBe("precious");
-    declareReserved({}, { confirm: "lab" });
+    declareReserved({}, { confirm: `lab:volumes:services@${host}` });
     await up();
     expect(await reservedOn(host)).toEqual({ cpus: 0.3, disk: 200 });
     declareReserved(undefined);

@@ -254,7 +254,7 @@ describe("updates that Marathon alone would get wrong", () => {
         const slowTargets = targets.map((target) => ({ ...target, host: labels.HAPROXY_0_VHOST }));
         write("apps", "slow", plain("slow", "v1", { labels }));
         writeVersion("v1");
-        declareAll({}, { confirm: "lab" });
+        declareAll({}, { confirm: "lab:volumes:/e2e/db" });
         await up();
         write("apps", "slow", plain("slow", "v2", { labels, env: { V: "v2", SLOW: "9" } }));
         const { outcome } = await underLoad(() => up(), slowTargets);
@@ -264,7 +264,7 @@ describe("updates that Marathon alone would get wrong", () => {
 
     test("bad versions are rolled back and corrected: with UNIQUE, without room for an extra instance, and a pod that exits", async () => {
         writeVersion("bad");
-        declareAll({ timeoutSec: 45 }, { confirm: "lab" });
+        declareAll({ timeoutSec: 45 }, { confirm: "lab:volumes:/e2e/db" });
         const { code, text } = await startUp().ended;
         expect(code).not.toBe(0);
         for (const name of ["unique", "db", "solo"])

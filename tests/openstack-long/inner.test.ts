@@ -201,7 +201,7 @@ test("another image makes the bastion anew first, and what is behind it through 
     inner.declare((site) => {
         site.openstack["images"] = { debian: { name: "debian-12.2", generation: 2 } };
         // The only ZooKeeper has no data volume.
-        site["confirm"] = "inner";
+        site["confirm"] = "inner:data:head1,inner:empty:cluster";
     });
     const said = await inner.up();
     expect(said).toMatch(/replaced in this order, .*: gate1, head1, work1/);

@@ -128,7 +128,7 @@ test("without a backup, adopt finds the program's own resources and the site's, 
 
 test("destroy leaves only the data volume", async () => {
     const { volumes } = await holdings();
-    env["PULUMI_MESOS_CONFIRM"] = "shop";
+    env["PULUMI_MESOS_CONFIRM"] = "shop:volumes:/store,shop:volumes:vm1";
     await mesos("destroy", "--yes", "--skip-preview");
     await expectOnlyVolumes(volumes);
 });

@@ -1,5 +1,4 @@
 /** Dangers for quorums and agents. */
-import { isNarrowConsent } from "../../../common/consent";
 import { groupBy } from "../../../common/groupBy";
 import { formatCount, formatNames } from "../../../common/wording";
 import { listConsents, type Step } from "../../../stack/preview/steps";
@@ -45,8 +44,7 @@ export function quorumDangers(changes: Changes): Danger[] {
     const size = [...new Set(sizes)].join(", ");
     const together = changes.hosts.filter(({ hasOutage, kind }) => hasOutage && kind === "zookeeper");
     const masters = changes.hosts.filter(({ hasOutage, kind }) => hasOutage && kind === "mesosMaster");
-    const confirmed = steps.filter(({ after }) => after?.inputs?.["confirmed"] === true);
-    const consents = listConsents(changes.preview).filter(isNarrowConsent);
+    const consents = listConsents(changes.preview);
     return [
         ...memberDangers(changes, "zookeeper", "ZooKeeper member"),
         ...memberDangers(changes, "mesosMaster", "Mesos master"),
@@ -65,11 +63,6 @@ export function quorumDangers(changes: Changes): Danger[] {
                 "quorum",
                 sizes,
                 `the masters' quorum changes: ${size}; both sizes are in use until the last master has restarted`,
-            ],
-            [
-                "data",
-                confirmed,
-                "the stack file confirms the cluster's name, so changes that lose data are not refused",
             ],
             ["data", consents, `the stack file allows changes that would be refused: ${consents.join(", ")}`],
         ),

@@ -1,5 +1,5 @@
 /** Brings snapshots to their hosts, and reports what that costs. */
-import { confirmsByName } from "../../../common/consent";
+import { confirms } from "../../../common/consent";
 import { UserError } from "../../../common/errors";
 import { groupBy } from "../../../common/groupBy";
 import { formatCount, formatNames } from "../../../common/wording";
@@ -80,7 +80,7 @@ export async function runTransfers(
         const origin = describeSnapshot(snapshot);
         const title = `data ${name} on ${host}`;
         progress.log(`${title}: ${path} gets ${origin}`);
-        const acceptsDamage = confirmsByName(site.plan, "data", `${name}@${host}`);
+        const acceptsDamage = confirms(site.plan, "data", `${name}@${host}`);
         const { former, damage } = await progress.runStep(title, () => store.restore(transfer, acceptsDamage));
         if (damage !== undefined)
             progress.conclude(`data ${name}: NOT restored on ${host}, because of damage: ${damage}`);

@@ -6,7 +6,8 @@ import { pulumi, type Site, up } from "./stack";
 import { eventually, pause } from "./steps";
 import { declareServices, MARATHON_PORT, marathonPassword, removeDefinition, write } from "./work";
 
-export const CONFIRM = { PULUMI_MESOS_CONFIRM: "lab" };
+/** The consents that replacing a server needs while it is down. */
+export const consentToReplace = (lost: string) => ({ PULUMI_MESOS_CONFIRM: `lab:outage:zookeeper,lab:forget:${lost}` });
 /** The only agent of the pool `relval`. */
 export const VOLUME_HOST = AGENTS[2];
 const VOLUME_FILE = "/var/lib/mesos/agent/volumes/roles/services/e2e_db#data#*/rows";

@@ -4,13 +4,13 @@ import { join } from "node:path";
 import { HOSTS, lab, listExtraHosts } from "./hosts";
 import { COPY_VARIABLE, copyCheckout, ensureBundle, IS_OWN_LAB, LAB } from "./places";
 import { healthy } from "./site";
-import { declare, upWith } from "./stack";
+import { declare, upConsenting } from "./stack";
 import { tell } from "./steps";
 
 /** A user's lab may have examples, further hosts, or hosts that are off. */
 async function makeBare(): Promise<void> {
     await lab("up", String(HOSTS.length));
-    await upWith({ env: { PULUMI_MESOS_CONFIRM: "lab" } }, "--refresh");
+    await upConsenting("--refresh");
     await healthy();
     for (const host of listExtraHosts()) await lab("remove", host);
 }

@@ -108,6 +108,19 @@ export async function upWith(
     return checkAnnounced(await succeedingUp(startPulumi(["up", ...flags, ...more], env, timeoutSec)), tell);
 }
 
+/** `pulumi up` with every consent that its refusals ask for. */
+export async function upConsenting(...more: string[]): Promise<void> {
+    const consents = new Set<string>();
+    for (let attempt = 1; ; attempt++) {
+        const { code, text } = await pulumi(["up", ...NOW, ...more], { PULUMI_MESOS_CONFIRM: [...consents].join() });
+        if (code === 0) return;
+        const asked = text.match(/(?<=PULUMI_MESOS_CONFIRM=)[\w:./@,-]+/g) ?? [];
+        if (attempt === 5 || asked.every((consent) => consents.has(consent)))
+            throw new Error(`pulumi up: exit status ${code}\n${text}`);
+        for (const consent of asked) consents.add(consent);
+    }
+}
+
 /** `pulumi up` that must succeed, without a preview. @returns what it wrote */
 export const upAtOnce = (...more: string[]): Promise<string> => succeedingUp(startUp(...more));
 

@@ -12,7 +12,7 @@ import { eventually, tell } from "../../e2e/support/steps";
 import { mustVerb, startVerb, tryVerb } from "../../e2e/support/verbs";
 import { declareServices, FIRST, marathonPassword, runningTasks, write } from "../../e2e/support/work";
 
-const CONFIRMED = { PULUMI_MESOS_CONFIRM: "lab" };
+const CONFIRMED = { PULUMI_MESOS_CONFIRM: "lab:empty:cluster,lab:empty:/e2e/db" };
 
 let original: { tasks: string[]; processes: string[] };
 

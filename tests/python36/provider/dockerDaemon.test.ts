@@ -25,7 +25,7 @@ const env = { PATH: `${dir}:${process.env["PATH"] ?? ""}` };
 
 const pool = { "pools work containerizers": ["docker"], "pools work flags": { docker: client, docker_socket: socket } };
 const [spec] = planOf(changed(pool)).pools[0]?.agents as [HostSpec];
-const config: HostConfigInputs = { ...spec, cluster: "test", confirmed: false };
+const config: HostConfigInputs = { ...spec, cluster: "test" };
 const request = toPython({ docker: buildHostRequest(config).docker });
 const agent = { what: "agent", state: "active" } as const;
 

@@ -8,6 +8,9 @@ import type { AgentService } from "../../../site/plan/types";
 import { agentService, hostConfig, observation } from "../../fakes/host";
 import { createAgent, FakeMesos, type MesosAgent, type MesosTask } from "../../fakes/mesos/mesos";
 import { resourcesWithVolume } from "../../fakes/volumes";
+import { forgetConsents, giveConsents } from "../../support/consents";
+
+afterEach(forgetConsents);
 
 const running = (id: string, frameworkId: string): MesosTask => ({ id, frameworkId, agentId: "S0" });
 const SERVICE = { ...running("s.1", "dds"), labels: [SERVICE_LABEL] };
@@ -97,7 +100,8 @@ test.each<[object, string[]]>([
     const { host } = prepared(agentService, { ...agentService, resources: { ...agentService.resources, ...changes } });
     await expect(strategy.prepareChange(host)).rejects.toThrow("/db: data, 10 MiB, on a1");
     expect(master.changes).toEqual([]);
-    const forgotten = await strategy.prepareChange({ ...host, config: { ...host.config, confirmed: true } });
+    giveConsents("test:volumes:a1");
+    const forgotten = await strategy.prepareChange(host);
     expect(forgotten).toEqual(paths.map((path) => `${agentService.workDir}/meta/${path}`));
 });
 
@@ -221,7 +225,8 @@ describe("where the site's Marathon is known", () => {
         const host = known(prepared(agentService, incompatible).host);
         await expect(strategy.prepareChange(host)).rejects.toThrow(/can start elsewhere: no answer/);
         expect(master.changes).not.toContain("drain S0 30");
-        await strategy.prepareChange({ ...host, config: { ...host.config, confirmed: true } });
+        giveConsents("test:unchecked:a1");
+        await strategy.prepareChange(host);
         expect(master.changes).toContain("drain S0 30");
     });
 
@@ -415,7 +420,8 @@ describe("Mesos 1.8, which cannot drain agents", () => {
         const { master, strategy } = setUpOld();
         const { host, messages } = prepared(agentService, incompatible);
         await expect(strategy.prepareChange(host)).rejects.toThrow("a1: drain: Mesos 1.8.1 cannot drain agents");
-        await strategy.prepareChange({ ...host, config: { ...host.config, confirmed: true } });
+        giveConsents("test:tasks:a1");
+        await strategy.prepareChange(host);
         expect(messages.at(-1)).toBe("Mesos 1.8.1 cannot drain agents: the agent's tasks end when it stops");
         expect(master.changes).toEqual([]);
     });
@@ -488,7 +494,7 @@ describe("an agent that is declared drained", () => {
 test("an agent that is removed is drained first and marked gone last", async () => {
     const { master, strategy } = setUp((m) => m.endTasks());
     const { host } = prepared(agentService, agentService);
-    await strategy.prepareRemoval([host], false);
+    await strategy.prepareRemoval([host]);
     await strategy.finishRemoval(host);
     expect(master.changes).toEqual(["deactivate S0", "drain S0 30", "gone S0"]);
 });
@@ -496,9 +502,10 @@ test("an agent that is removed is drained first and marked gone last", async () 
 test("an agent that cannot be drained is removed only if that is confirmed", async () => {
     const { strategy } = setUp();
     const { host, messages } = prepared(agentService, agentService);
-    const stay = await strategy.prepareRemoval([host], false);
+    const stay = await strategy.prepareRemoval([host]);
     expect(stay.get("a1")?.message).toContain("still has 1 task");
-    expect((await strategy.prepareRemoval([host], true)).size).toBe(0);
+    giveConsents("test:tasks:a1");
+    expect((await strategy.prepareRemoval([host])).size).toBe(0);
     expect(messages.pop()).toMatch(/^is removed without being drained/);
 });
 
@@ -524,7 +531,7 @@ test.each([
         const { master, strategy } = setUp((polled) => polled.endTasks());
         change(master, { isConnected: false, isDeactivated: deactivated });
         const { host } = prepared(agentService, agentService, { comesBack: true, isUnreachable });
-        expect(await strategy.prepareRemoval([host], false)).toEqual(new Map());
+        expect(await strategy.prepareRemoval([host])).toEqual(new Map());
         expect(master.changes.filter((call) => call.startsWith("drain"))).toHaveLength(drains);
     },
 );

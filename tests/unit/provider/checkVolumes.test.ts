@@ -7,7 +7,7 @@ import type { Agent } from "../../../clients/mesos/client";
 import type { RecordedResource } from "../../../clients/pulumiState";
 import type { JsonObject } from "../../../common/json";
 import { checkVolumes, type CheckVolumesResult } from "../../../provider/functions/checkVolumes";
-import { isEmptyApp, mayLoseData, setVerdict } from "../../../provider/gate/consent";
+import { isEmptyApp, allowsRemoval, setVerdict } from "../../../provider/gate/consent";
 import { readVolumeAccess } from "../../../provider/volumes/access";
 import type { VolumeSources } from "../../../provider/volumes/inventory";
 import type { Properties } from "../../../provider/wire";
@@ -17,6 +17,9 @@ import { checkDestroy } from "../../../stack/deploy/destroyCheck";
 import { agentService, hostConfig, masterService } from "../../fakes/host";
 import { appWithVolume, marathonVolumeId, resourcesWithVolume, volumeResource } from "../../fakes/volumes";
 import { changed } from "../site/sites";
+import { forgetConsents, giveConsents } from "../../support/consents";
+
+afterEach(forgetConsents);
 
 const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos volumes-"));
 const VOLUME = "/shop/db: data, 10 MiB, on a1";
@@ -52,9 +55,9 @@ const sourcesOf = (listed: Record<string, JsonObject[]> | undefined, down: reado
     },
 });
 
-async function findVolumes(sources: VolumeSources, scope: VolumeScope, isConfirmed = false): Promise<string[]> {
+async function findVolumes(sources: VolumeSources, scope: VolumeScope, consents: string[] = []): Promise<string[]> {
     const expected = listExpectedVolumes(readDeployment(state));
-    const args = { isConfirmed, risks: [{ cause: "", scope }], expected, access: readVolumeAccess(state) };
+    const args = { consents, risks: [{ cause: "", scope }], expected, access: readVolumeAccess(state) };
     const { losses = [] }: CheckVolumesResult = await checkVolumes(sources)(args as unknown as Properties);
     return losses.flatMap(({ volumes }) => volumes);
 }
@@ -101,9 +104,11 @@ test("an app is known to have no volumes only when all agents were checked", asy
     expect(isEmptyApp("/shop/db", "small")).toBe(true);
 });
 
-test.each([true, false])("deletions follow this run's confirmation, %s, not the last one's", async (isConfirmed) => {
-    await findVolumes(sourcesOf({}), { hostname: "a2" }, isConfirmed);
-    expect(mayLoseData({ cluster: "small", confirmed: !isConfirmed })).toBe(isConfirmed);
+test("deletions follow this run's consents, not the last one's", async () => {
+    await findVolumes(sourcesOf({}), { hostname: "a2" }, ["small:volumes:a2"]);
+    expect(allowsRemoval({ cluster: "small" }, "volumes", "a2")).toBe(true);
+    await findVolumes(sourcesOf({}), { hostname: "a2" });
+    expect(allowsRemoval({ cluster: "small" }, "volumes", "a2")).toBe(false);
 });
 
 describe("destroy", () => {
@@ -115,7 +120,7 @@ describe("destroy", () => {
         resources: JsonObject[],
         confirm?: string | null,
         recorded: readonly RecordedResource[] = state,
-    ): Promise<NodeJS.ProcessEnv> {
+    ): Promise<void> {
         const file = join(folder, "Pulumi.s.yaml");
         const engine = { revealResources: () => Promise.resolve(recorded) };
         const config = confirm === null ? {} : { "pulumi-mesos:site": changed({ confirm }) };
@@ -134,7 +139,7 @@ describe("destroy", () => {
         "leaves it to the engine to say %j",
         async (message) => {
             const engine = { revealResources: () => Promise.reject(new Error(message)) };
-            expect(await checkDestroy(engine, { stack: "s", folder, file: "" })).toEqual({});
+            await expect(checkDestroy(engine, { stack: "s", folder, file: "" })).resolves.toBeUndefined();
         },
     );
 
@@ -144,23 +149,21 @@ describe("destroy", () => {
         );
     });
 
-    test("passes the stack file's confirmation on to the plugin", async () => {
+    const ALL = "small:volumes:a1, small:volumes:a2, small:volumes:/shop/db";
+
+    test("needs the consents of all owners, and names what is lost", async () => {
         const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
-        expect(await destroy(held, "small")).toEqual({ PULUMI_MESOS_CONFIRM: "small" });
+        await expect(destroy(held, "small:volumes:a1")).rejects.toThrow("small:volumes:/shop/db");
+        await destroy(held, ALL);
         expect(write).toHaveBeenCalledWith(expect.stringContaining(VOLUME));
     });
 
-    test("needs the consents of all owners, and passes no wider one on", async () => {
-        await expect(destroy(held, "small:volumes:a1")).rejects.toThrow("small:volumes:/shop/db");
-        expect(await destroy(held, "small:volumes:a1, small:volumes:a2, small:volumes:/shop/db")).toEqual({});
-    });
-
-    test("of a program's site has the confirmation of the last run", async () => {
+    test("of a program's site takes the consents from the variable", async () => {
         const foreign = { urn: "other", type: "other:index:Thing", inputs: { cluster: "other" } };
         const bare = { urn: "app", type: "mesos:index:MarathonApp", inputs: {} };
-        expect(await destroy(held, null, [foreign, bare, ...state])).toEqual({ PULUMI_MESOS_CONFIRM: "small" });
-        const unconfirmed = state.map((one) => ({ ...one, inputs: { ...one.inputs, confirmed: false } }));
-        await expect(destroy(held, null, unconfirmed)).rejects.toThrow(VOLUME);
+        await expect(destroy(held, null)).rejects.toThrow(VOLUME);
+        giveConsents(ALL);
+        await expect(destroy(held, null, [foreign, bare, ...state])).resolves.toBeUndefined();
     });
 
     test("says if the engine would refuse it too", async () => {
@@ -169,8 +172,8 @@ describe("destroy", () => {
     });
 
     test("needs no consent without volumes", async () => {
-        expect(await destroy([], "small", state.slice(0, -1))).toEqual({});
-        expect(await destroy([], undefined, state.slice(0, 1))).toEqual({});
+        await expect(destroy([], undefined, state.slice(0, -1))).resolves.toBeUndefined();
+        await expect(destroy([], undefined, state.slice(0, 1))).resolves.toBeUndefined();
     });
 
     test("asks for a declared volume that was not found, because the app's own step would", async () => {
@@ -179,9 +182,9 @@ describe("destroy", () => {
 });
 
 test("a confirmation for one site of a program does not hold for another", () => {
-    setVerdict({ isConfirmed: true, emptyApps: ["/db"] }, "test");
-    setVerdict({ isConfirmed: false, emptyApps: [] }, "production");
-    expect(mayLoseData({ cluster: "test", confirmed: false })).toBe(true);
-    expect(mayLoseData({ cluster: "production", confirmed: true })).toBe(false);
+    setVerdict({ consents: ["test:volumes:a1"], emptyApps: ["/db"] }, "test");
+    setVerdict({ emptyApps: [] }, "production");
+    expect(allowsRemoval({ cluster: "test" }, "volumes", "a1")).toBe(true);
+    expect(allowsRemoval({ cluster: "production" }, "volumes", "a1")).toBe(false);
     expect([isEmptyApp("/db", "test"), isEmptyApp("/db", "production")]).toEqual([true, false]);
 });

@@ -1,6 +1,7 @@
 /** A consent lifts one refusal. Their texts are in people's stack files and pipelines, so they must not change. */
+import { consentEffects } from "../../../common/consent";
 import { updateRunContext } from "../../../common/runContext";
-import { allowsChange, allowsRemoval, isEmptyApp, setVerdict } from "../../../provider/gate/consent";
+import { allowsRemoval, hasConsent, isEmptyApp, setVerdict } from "../../../provider/gate/consent";
 import { requireKnown } from "../../../provider/gate/unknown";
 import { applyConsents } from "../../../provider/gate/waivers";
 import { hostConfig, masterService } from "../../fakes/host";
@@ -36,16 +37,23 @@ test.each([
 });
 
 test("no consent lifts other refusals", () => {
-    expect(applyConsents([issueOf("ZK_EVEN")], { ...config, confirmed: true })).toEqual([issueOf("ZK_EVEN")]);
+    process.env["PULUMI_MESOS_CONFIRM"] = consentEffects.map((effect) => `test:${effect}:mesosMaster`).join();
+    expect(applyConsents([issueOf("ZK_EVEN")], config)).toEqual([issueOf("ZK_EVEN")]);
+});
+
+test("the cluster's name allows nothing, in the variable or as an old state recorded it", () => {
+    process.env["PULUMI_MESOS_CONFIRM"] = "test";
+    const recorded = { ...config, confirmed: true };
+    expect([hasConsent(recorded, "data", "m1"), allowsRemoval(recorded, "data", "m1")]).toEqual([false, false]);
 });
 
 test.each<[string, (consents: string[]) => void]>([
     ["the variable", (consents) => (process.env["PULUMI_MESOS_CONFIRM"] = consents.join())],
     ["the command", (consents) => updateRunContext({ consents })],
-    ["the program", (consents) => setVerdict({ isConfirmed: false, emptyApps: [], consents })],
+    ["the program", (consents) => setVerdict({ emptyApps: [], consents })],
 ])("a consent from %s allows one effect on one thing in one cluster", (_, give) => {
     give(["test:data:m1"]);
-    for (const allows of [allowsChange, allowsRemoval])
+    for (const allows of [hasConsent, allowsRemoval])
         expect([
             allows(config, "data", "m1"),
             allows(config, "data", "m2"),
@@ -56,7 +64,7 @@ test.each<[string, (consents: string[]) => void]>([
 
 test("an app counts as empty only if the program's check has found that", () => {
     expect(isEmptyApp("/db", "test")).toBe(false);
-    setVerdict({ isConfirmed: false, emptyApps: ["/db"] });
+    setVerdict({ emptyApps: ["/db"] });
     expect([isEmptyApp("/db", "test"), isEmptyApp("/web", "test")]).toEqual([true, false]);
 });
 

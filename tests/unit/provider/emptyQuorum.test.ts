@@ -13,6 +13,9 @@ import type { Properties } from "../../../provider/wire";
 import { isEstablished } from "../../../site/deployed/established";
 import type { SchedulerService, Service } from "../../../site/plan/types";
 import { agentService, hostConfig, masterService, observation, zookeeperService } from "../../fakes/host";
+import { forgetConsents, giveConsents } from "../../support/consents";
+
+afterEach(forgetConsents);
 
 const marathon: SchedulerService = {
     kind: "marathon",
@@ -37,6 +40,7 @@ interface Run {
     readonly volume?: Observation["volume"];
     readonly hasNode?: boolean | Error;
     readonly tasks?: number;
+    readonly consent?: string;
 }
 
 const STARTED = "started";
@@ -44,6 +48,7 @@ const STARTED = "started";
 /** @returns {@link STARTED}, or the first refusal */
 async function up(service: Service, run: Run): Promise<string> {
     const { preview = false, targets = ["m1", "m2", "m3"], system = "Debian", hasNode = false, tasks = 0 } = run;
+    if (run.consent !== undefined) giveConsents(run.consent);
     const stateOf = (hostOrAddress: string): string => run.hosts.split(" ")[Number(hostOrAddress.at(-1)) - 1] ?? "";
     const configOf = (host: string): HostConfigInputs => hostConfig(host, service, run.inputs);
     const ifServing = <T>(host: string, answer: T) =>
@@ -130,7 +135,7 @@ describe.each([zookeeperService, masterService])("a quorum of the kind $kind", (
         test.each<[string, Run]>([
             ["it is new", { hosts: EMPTY, isNew: true }],
             ["its first start has failed", { hosts: EMPTY, system: "" }],
-            ["that is confirmed", { hosts: EMPTY, inputs: { confirmed: true } }],
+            ["that is confirmed", { hosts: EMPTY, consent: "test:empty:cluster" }],
             ["the others serve", { hosts: "empty serving serving", targets: ["m1"] }],
             ["most members have data", { hosts: "empty stopped stopped" }],
             ["one member has data and one is down", { hosts: "empty alone dead" }],
@@ -183,7 +188,7 @@ test.each<[string, Partial<Run>, RegExp | string]>([
     ["a preview cannot reach ZooKeeper", { hasNode: new Error("timed out"), preview: true }, /^started/],
     ["a new one", { isNew: true }, /^started/],
     ["its id exists", { hasNode: true, tasks: 3 }, /^started/],
-    ["the loss is confirmed", { inputs: { confirmed: true } }, /^started/],
+    ["the loss is confirmed", { consent: "test:empty:marathon" }, /^started/],
 ])("the start of a scheduler: %s", async (_, run, expected) => {
     expect(await up(marathon, { hosts: EMPTY, ...run })).toMatch(expected);
 });

@@ -10,6 +10,9 @@ import type { HostConfigInputs } from "../../../provider/host/config";
 import { zookeeperPaths } from "../../../site/plan/paths";
 import { agentService, hostConfig, masterService, zookeeperService } from "../../fakes/host";
 import { resourcesWithVolume } from "../../fakes/volumes";
+import { forgetConsents, giveConsents } from "../../support/consents";
+
+afterEach(forgetConsents);
 
 const agent = (host: string, more: object = {}) => hostConfig(host, { ...agentService, hostname: host }, more);
 const member = (more: object = {}) => hostConfig("m1", zookeeperService, more);
@@ -17,7 +20,6 @@ const onlyMaster = (more: object = {}) =>
     hostConfig("m1", { ...masterService, workDir: "/data/mesos", members: masterService.members.slice(0, 1) }, more);
 const listed = (host: string, more: Partial<Agent> = {}) => ({ hostname: host, active: true, ...more }) as Agent;
 const withVolume = { resources: resourcesWithVolume("/db") };
-const confirmed = { confirmed: true };
 const noQuorum = new HostError("m1", "removal", "refused: no quorum");
 const dead = new HostUnreachableError("w1", "ssh", "timed out");
 
@@ -54,7 +56,8 @@ describe("persistent volumes", () => {
         listAgents.mockResolvedValue([listed("w1", withVolume), listed("w2")]);
         await expect(remove(agent("w1"))).rejects.toThrow("the agent on w1 is removed");
         await remove(agent("w2"));
-        await remove(agent("w1", confirmed));
+        giveConsents("test:volumes:w1");
+        await remove(agent("w1"));
     });
 
     test("keep a machine, in the preview too", async () => {
@@ -65,7 +68,8 @@ describe("persistent volumes", () => {
         expect(log.mock.calls).toMatchObject([
             ["debug", expect.any(String), { kind: "volumeLoss", isConfirmed: false, losses: [{}] }],
         ]);
-        await preview(agent("w1", confirmed));
+        giveConsents("test:volumes:w1");
+        await preview(agent("w1"));
         await preview(agent("w2"));
     });
 
@@ -151,22 +155,6 @@ describe("a quorum that cannot spare a machine", () => {
         findQuorumRefusal.mockResolvedValue(noQuorum);
         await expect(remove(agent("m1"))).resolves.toBeUndefined();
     });
-
-    test("does not yield to a confirmation that the last run did not have", async () => {
-        const { findQuorumRefusal, remove } = openGate(member());
-        findQuorumRefusal.mockResolvedValue(noQuorum);
-        setVerdict({ isConfirmed: true, emptyApps: [] });
-        await expect(remove(member())).rejects.toBe(noQuorum);
-    });
-
-    test("yields to a confirmation only while the stack file has it", async () => {
-        const { findQuorumRefusal, remove } = openGate(member(confirmed));
-        findQuorumRefusal.mockResolvedValue(noQuorum);
-        setVerdict({ isConfirmed: false, emptyApps: [] });
-        await expect(remove(member(confirmed))).rejects.toBe(noQuorum);
-        setVerdict({ isConfirmed: true, emptyApps: [] });
-        await remove(member(confirmed));
-    });
 });
 
 describe("the only copy of data", () => {
@@ -174,7 +162,8 @@ describe("the only copy of data", () => {
         const { log, preview, remove } = openGate(onlyMaster());
         for (const step of [preview, remove])
             await expect(step(onlyMaster())).rejects.toThrow(/only copy of the masters' registry.*\n.*add members/);
-        await preview(onlyMaster(confirmed));
+        giveConsents("test:data:m1");
+        await preview(onlyMaster());
         expect(log).toHaveBeenLastCalledWith("warning", expect.stringContaining("only copy"), { kind: "dataLoss" });
     });
 
@@ -238,7 +227,8 @@ describe("a pool's budget", () => {
     });
 
     test("is spent on agents that serve or may serve, not on those that are down", async () => {
-        const { listAgents, remove } = openGate(...["w1", "w2", "w3"].map((host) => agent(host, confirmed)));
+        giveConsents("test:volumes:w3");
+        const { listAgents, remove } = openGate(...["w1", "w2", "w3"].map((host) => agent(host)));
         listAgents.mockResolvedValue([listed("w1", { active: false }), listed("w2")]);
         await remove(agent("w1"));
         await remove(agent("w2"));

@@ -87,9 +87,8 @@ describe("a quorum that runs with other secrets than those of a new stack", () =
         await expect(check([other, other, other])).rejects.toThrow(/was Pulumi's state lost\?.*\n {2}fix: .*adopt/);
     });
 
-    test("changes if one member has the stack's secrets, as after `adopt --as-on`, or if that is confirmed", async () => {
+    test("changes if one member has the stack's secrets, as after `adopt --as-on`", async () => {
         await expect(check([other, known, other])).resolves.toBeUndefined();
-        await expect(check([other, other, other], { confirmed: true })).resolves.toBeUndefined();
     });
 
     test("changes with the consent that the refusal names", async () => {

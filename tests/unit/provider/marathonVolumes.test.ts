@@ -5,6 +5,9 @@ import { withDeletionCheck } from "../../../provider/resources/marathonVolumes";
 import type { CheckResult, Context } from "../../../provider/resources/resource";
 import type { Properties } from "../../../provider/wire";
 import { FakeMarathon } from "../../fakes/marathon";
+import { forgetConsents, giveConsents } from "../../support/consents";
+
+afterEach(forgetConsents);
 
 const facts = { role: "services", features: [], hasPrincipal: true };
 const context: Context = {
@@ -56,9 +59,16 @@ describe("a change for which Marathon must delete the app", () => {
         expect(reasonsOf(await check(inputs(definition), before))).toContain("would be lost");
     });
 
-    test.each(changes)("is allowed if it is confirmed: %s", async (_, definition) => {
+    test.each(changes)("is allowed only by the consent: %s", async (_, definition) => {
         const { inputs: before } = await check(inputs(db));
-        expect(reasonsOf(await check(inputs(definition, { confirmed: true }), before))).toBe("");
+        expect(reasonsOf(await check(inputs(definition, { confirmed: true }), before))).toContain("would be lost");
+        giveConsents("prod:volumes:/shop/db");
+        expect(reasonsOf(await check(inputs(definition), before))).toBe("");
+    });
+
+    test.each(changes)("is allowed by `confirmed` without a cluster: %s", async (_, definition) => {
+        const { inputs: before } = await check(inputs(db, { cluster: undefined }));
+        expect(reasonsOf(await check(inputs(definition, { cluster: undefined, confirmed: true }), before))).toBe("");
     });
 });
 
@@ -79,7 +89,7 @@ describe("a new app that differs from one on the server only in its id", () => {
 
     test.each([
         ["both are declared", renamed, { volumeApps: [db.id, renamed.id] }],
-        ["the loss is confirmed", renamed, { volumeApps: [renamed.id], confirmed: true }],
+        ["the loss is confirmed", renamed, { volumeApps: [renamed.id], cluster: undefined, confirmed: true }],
         ["it is another program", { ...renamed, cmd: "other" }, { volumeApps: [renamed.id] }],
     ])("is accepted if %s", async (_, definition, more) => {
         expect(reasonsOf(await check(inputs(definition, more)))).toBe("");
@@ -92,7 +102,6 @@ describe("an app without `cluster`", () => {
     const createType = () => withDeletionCheck({ ...app, delete: remove });
     afterEach(() => {
         remove.mockClear();
-        delete process.env["PULUMI_MESOS_CONFIRM"];
     });
 
     test("is deleted only with the consent that the refusal names", async () => {
@@ -104,7 +113,7 @@ describe("an app without `cluster`", () => {
     });
 
     test.each([
-        ["shop", 1],
+        ["shop", 0],
         ["shop:volumes:/shop/db", 1],
         ["shop:volumes:/db", 0],
         ["shop:data:/shop/db", 0],

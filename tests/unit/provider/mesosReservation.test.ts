@@ -8,6 +8,9 @@ import type { CheckFailure, Context } from "../../../provider/resources/resource
 import type { Properties } from "../../../provider/wire";
 import { createAgent, FakeMesos, type MesosAgent } from "../../fakes/mesos/mesos";
 import { amountOf, convert, ports, rangesOf, scalar } from "../../fakes/mesos/resources";
+import { forgetConsents, giveConsents } from "../../support/consents";
+
+afterEach(forgetConsents);
 
 const UNRESERVED = [scalar("cpus", 2), scalar("mem", 1024), scalar("disk", 1000), ports([31000, 31099])];
 
@@ -29,7 +32,6 @@ const inputs = (more: Properties = {}): Properties => ({
     resources: { cpus: 0.5, disk: 300 },
     volumes: { data: { sizeMiB: 100, containerPath: "data" } },
     cluster: "lab",
-    confirmed: false,
     ...more,
 });
 
@@ -70,7 +72,8 @@ test("a reservation is created, read, imported and deleted", async () => {
     const { masters, operator } = inputs() as { masters: Properties[]; operator: Properties };
     const imported = await type.read(id, { masters, operator }, {}, context);
     expect(type.diff(imported?.inputs ?? {}, inputs(), context).changes).toEqual([]);
-    await type.delete(id, inputs({ confirmed: true }), {}, context);
+    giveConsents("lab:volumes:services@w1");
+    await type.delete(id, inputs(), {}, context);
     expect(free()).toEqual({ cpus: 2, mem: 1024, disk: 1000 });
     expect(await type.read(id, inputs(), {}, context)).toBeUndefined();
 });
@@ -194,7 +197,9 @@ describe("the data on a volume", () => {
                 reason: expect.stringMatching(/data on volume data of w1 would be lost\n.*confirm: lab/) as string,
             },
         ]);
-        expect(type.check({ ...after, confirmed: true }, inputs(), context)).toEqual([]);
+        expect(type.check({ ...after, confirmed: true }, inputs(), context)).toHaveLength(1);
+        const withoutCluster = Object.fromEntries(Object.entries(after).filter(([key]) => key !== "cluster"));
+        expect(type.check({ ...withoutCluster, confirmed: true }, inputs(), context)).toEqual([]);
     });
 
     test("survives a new size", () => {
@@ -207,7 +212,8 @@ describe("the data on a volume", () => {
         await expect(update(inputs(), without)).rejects.toThrow(/would be lost/);
         await expect(type.delete("w1/services", inputs(), {}, context)).rejects.toThrow(/PULUMI_MESOS_CONFIRM=lab/);
         expect(volumes()).toEqual({ data: 100 });
-        await update(inputs(), { ...without, confirmed: true });
+        giveConsents("lab:volumes:services@w1");
+        await update(inputs(), without);
         expect(volumes()).toEqual({});
     });
 
@@ -251,7 +257,8 @@ test("a drained agent is registered: its reservation can change and be released"
     await type.create(inputs(), false, context);
     await master.connect().drainAgent("S1", 1);
     expect((await type.read("w1/services", inputs(), {}, context))?.inputs).toEqual(inputs());
-    await type.delete("w1/services", inputs({ confirmed: true }), {}, context);
+    giveConsents("lab:volumes:services@w1");
+    await type.delete("w1/services", inputs(), {}, context);
     expect(free()).toEqual({ cpus: 2, mem: 1024, disk: 1000 });
     expect(messages).toEqual([]);
 });

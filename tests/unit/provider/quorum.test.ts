@@ -8,6 +8,9 @@ import { ZooKeeperEnsemble } from "../../../provider/rollout/zookeeper";
 import { masterPaths } from "../../../site/plan/paths";
 import { hostConfig, masterService, observation, zookeeperService } from "../../fakes/host";
 import { changed, planOf, textOf } from "../site/sites";
+import { forgetConsents, giveConsents } from "../../support/consents";
+
+afterEach(forgetConsents);
 
 /** Time passes only during a sleep. */
 function fakeClock(onSleep: () => void = () => undefined): Clock {
@@ -186,18 +189,19 @@ describe("ZooKeeper", () => {
             new ZooKeeperEnsemble(zookeeper({ m1: "follower", m2: "leader", m3: "follower" })),
         );
         const all = ["m1", "m2", "m3"].map((name) => prepared(member(name)));
-        expect((await strategy.prepareRemoval(all, false)).size).toBe(0);
-        const stay = await strategy.prepareRemoval(all.slice(1), false);
+        expect((await strategy.prepareRemoval(all)).size).toBe(0);
+        const stay = await strategy.prepareRemoval(all.slice(1));
         expect([...stay.keys()]).toEqual(["m2", "m3"]);
         expect(stay.get("m2")?.message).toMatch(
             /^m2: removal: refused for the sake of the ZooKeeper ensemble: of 3 members 1 would be left serving \(m1\), 2 are needed[^]*put the host back.*PULUMI_MESOS_CONFIRM=test/,
         );
-        expect((await strategy.prepareRemoval(all.slice(1), true)).size).toBe(0);
+        giveConsents("test:quorum:m2", "test:quorum:m3");
+        expect((await strategy.prepareRemoval(all.slice(1))).size).toBe(0);
     });
 
     test("the error explains how to end a site whose only other member is down", async () => {
         const strategy = new QuorumStrategy(new ZooKeeperEnsemble(zookeeper({ m1: "follower", m2: "leader" })));
-        const stay = await strategy.prepareRemoval([prepared(member("m1")), prepared(member("m2"))], false);
+        const stay = await strategy.prepareRemoval([prepared(member("m1")), prepared(member("m2"))]);
         expect(stay.get("m1")?.message).toMatch(
             /0 would be left serving \(m3\)[^]*bring m3 back with pulumi-mesos up.*; to end the whole site, set `confirm: test:quorum:m1,test:quorum:m2`/,
         );

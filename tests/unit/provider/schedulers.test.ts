@@ -7,6 +7,9 @@ import type { PreparedHost } from "../../../provider/rollout/strategy";
 import type { SchedulerService } from "../../../site/plan/types";
 import { hostConfig, masterService, observation } from "../../fakes/host";
 import { resourcesWithVolume } from "../../fakes/volumes";
+import { forgetConsents, giveConsents } from "../../support/consents";
+
+afterEach(forgetConsents);
 
 const service: SchedulerService = {
     kind: "marathon",
@@ -207,6 +210,7 @@ describe("when the last server is removed", () => {
         apart = false,
         comesBack = false,
     ) {
+        if (confirmed) giveConsents("test:tasks:marathon");
         const done: string[] = [];
         const agents: object[] = [];
         const mesos = {
@@ -227,7 +231,7 @@ describe("when the last server is removed", () => {
         const run = async () => {
             const refused: (string | undefined)[] = [];
             for (const batch of apart ? leaving.map((one) => [one]) : [leaving]) {
-                const stay = await strategy.prepareRemoval(batch, confirmed);
+                const stay = await strategy.prepareRemoval(batch);
                 const going = batch.filter(({ host }) => !stay.has(host));
                 await Promise.all(going.map((host) => strategy.finishRemoval(host)));
                 refused.push(...[...stay.values()].map(({ message }) => message.split("\n")[0]));
@@ -301,7 +305,7 @@ test("the only server moves to another host without ending its framework", async
     const single = { ...service, members: service.members.slice(0, 1) };
     const { one, messages } = prepared("m1", { config: hostConfig("m1", single) });
     const strategy = strategyOf({ frameworks: [old] });
-    expect(await strategy.prepareRemoval([one], true, [hostConfig("m2", service)])).toEqual(new Map());
+    expect(await strategy.prepareRemoval([one], [hostConfig("m2", service)])).toEqual(new Map());
     await strategy.finishRemoval(one);
     expect(messages).toEqual([]);
 });

@@ -11,6 +11,9 @@ import { Tier } from "../../../provider/rollout/tier";
 import { closeZooKeeperState } from "../../../provider/rollout/zookeeperState";
 import { masterPaths } from "../../../site/plan/paths";
 import { agentService, hostConfig, masterService, observation, zookeeperService } from "../../fakes/host";
+import { forgetConsents, giveConsents } from "../../support/consents";
+
+afterEach(forgetConsents);
 
 const edited = { sha256: "0".repeat(64), mode: "0644", owner: "root", group: "root" };
 
@@ -101,6 +104,7 @@ class World {
         machine?: HostConfigInputs["machine"],
         refused?: string,
     ): Promise<Record<string, string>> {
+        if (confirmed) giveConsents(...hosts.map((host) => `test:forget:${host}`));
         const tier = new Tier(
             { ...this.strategy, isQuorum: this.quorum },
             this,
@@ -119,7 +123,7 @@ class World {
                     this.seen.set(host, { files: { "/etc/thing.conf": edited, "/etc/notes": edited } });
                 }
                 const quiet = () => undefined;
-                return tier.submit({ kind, config, before: config, confirmed, info: quiet, warn: quiet });
+                return tier.submit({ kind, config, before: config, info: quiet, warn: quiet });
             }),
         );
         return Object.fromEntries(
@@ -323,7 +327,6 @@ describe("the old password for ZooKeeper", () => {
                 kind: "converge",
                 config,
                 before,
-                confirmed: false,
                 info: jest.fn(),
                 warn: jest.fn(),
             });

@@ -159,7 +159,7 @@ describe.each([
 
     test("files that are newer than the snapshot are neither replaced nor accepted unasked", async () => {
         mockHosts.b = { files: "unknown", hasNewerFiles: true };
-        await expect(move({ ...SERVICE, backup: "mc", confirmed: true })).rejects.toThrow("--replace mc@b");
+        await expect(move({ ...SERVICE, backup: "mc" })).rejects.toThrow("--replace mc@b");
         updateRunContext({ consents: [CONSENT] });
         await move({ ...SERVICE, backup: "mc" });
         expect(mockHosts.b).toMatchObject({ files: "unknown", hasSeries: true });

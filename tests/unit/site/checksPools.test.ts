@@ -209,8 +209,15 @@ const flags: Row[] = [
 
 const others: Row[] = [
     [
-        "a confirmation of another cluster",
-        { confirm: "prod" },
+        "the cluster's name as a consent",
+        { confirm: "small" },
+        "CONFIRM_NAME",
+        "confirm",
+        "is not a consent for this cluster",
+    ],
+    [
+        "a consent of another cluster",
+        { confirm: "prod:data:bm1" },
         "CONFIRM_NAME",
         "confirm",
         "is not a consent for this cluster",

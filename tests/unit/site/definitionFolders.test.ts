@@ -62,7 +62,6 @@ test.each([
     const { errors, text } = plan({}, {}, ["/a", "/b"]);
     expect(errors).toEqual([`FILE_EMPTY apps/${name}`]);
     expect(text).toContain("and /a would be removed");
-    expect(plan({}, { confirm: "small" }, ["/a", "/b"])).toMatchObject(accepted);
 });
 
 test("a file in Latin-1 is read, with a warning", () => {

@@ -4,13 +4,20 @@ import { checkMasterChange } from "../../../site/change/masterChange";
 import { checkZooKeeperChange, couldSplit } from "../../../site/change/zookeeperChange";
 import type { MasterService, ZooKeeperMember } from "../../../site/plan/types";
 import { hostConfig, masterService } from "../../fakes/host";
+import { forgetConsents, giveConsents } from "../../support/consents";
+
+afterEach(forgetConsents);
 
 const member = (id: number, name = `zk${id}`): ZooKeeperMember => ({ name, id, address: `10.0.0.${id}`, zone: "a" });
 const ensemble = (...ids: number[]) => ids.map((id) => member(id));
 const codes = (issues: readonly { readonly code: string }[]) => issues.map(({ code }) => code);
 
-const confirm = (issues: readonly Issue[]): Issue[] =>
-    applyConsents(issues, hostConfig("m1", masterService, { confirmed: true }));
+/** Gives every consent that the refusals name. */
+function confirm(issues: readonly Issue[]): Issue[] {
+    const config = hostConfig("m1", masterService);
+    giveConsents(...applyConsents(issues, config).flatMap(({ fix = "" }) => /CONFIRM=(\S+)/.exec(fix)?.[1] ?? []));
+    return applyConsents(issues, config);
+}
 
 describe("ZooKeeper", () => {
     test.each([

@@ -6,6 +6,9 @@ import { planSite, planSiteWork, type SchedulerService } from "../../../site";
 import { checkSchedulerChange } from "../../../site/change/schedulerChange";
 import { hostConfig } from "../../fakes/host";
 import { changed, faultsOf, planOf, type Tree } from "./sites";
+import { forgetConsents, giveConsents } from "../../support/consents";
+
+afterEach(forgetConsents);
 
 const frameworks = {
     marathon: { roles: ["services", "*"], users: ["www", "root"] },
@@ -160,11 +163,10 @@ test.each<[string, string, string[]]>([
 describe("settings that a registered framework cannot change", () => {
     const serviceOf = (changes: Readonly<Record<string, unknown>> = {}): SchedulerService =>
         serverOf("marathon", "bm1", site(changes)).member.service as SchedulerService;
-    const refused = (changes: Readonly<Record<string, unknown>>, confirmed = false): string[] =>
-        applyConsents(
-            checkSchedulerChange(serviceOf(), serviceOf(changes)),
-            hostConfig("m1", serviceOf(), { confirmed }),
-        ).map(({ code, path }) => `${code} ${path}`);
+    const refused = (changes: Readonly<Record<string, unknown>>): string[] =>
+        applyConsents(checkSchedulerChange(serviceOf(), serviceOf(changes)), hostConfig("m1", serviceOf())).map(
+            ({ code, path }) => `${code} ${path}`,
+        );
 
     test.each<[string, Readonly<Record<string, unknown>>, string[]]>([
         ["nothing", {}, []],
@@ -183,6 +185,7 @@ describe("settings that a registered framework cannot change", () => {
         ["its path", { "marathon zkPath": "/other" }, ["SCHEDULER_FIXED marathon.zkPath"]],
     ])("%s", (_, changes, expected) => {
         expect(refused(changes)).toEqual(expected);
-        expect(refused(changes, true)).toEqual([]);
+        giveConsents(...expected.map((refusal) => refusal.replace("SCHEDULER_FIXED ", "test:data:")));
+        expect(refused(changes)).toEqual([]);
     });
 });

@@ -134,7 +134,7 @@ test.each<[string, Record<string, unknown>, string, string, string]>([
         "frameworks.m.users[0]",
         "no pool creates this user; tasks fail on hosts without it",
     ],
-    ["a confirmation left in", { confirm: "small" }, "CONFIRM_SET", "confirm", "changes that lose data are allowed"],
+    ["a confirmation left in", { confirm: "small:data:bm1" }, "CONFIRM_SET", "confirm", "refused changes are allowed"],
 ])("warns about %s", (_what, changes, code, path, message) => {
     const warnings = warningsOf(changed(changes)).map((warning) => [warning.code, warning.path, warning.message]);
     expect(warnings).toContainEqual([code, path, message]);

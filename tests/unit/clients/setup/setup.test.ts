@@ -100,7 +100,7 @@ describe("a step that is removed", () => {
 
     test("stays on a host that cannot be reached, unless that is confirmed or its machine is gone", async () => {
         await expect(undoStep(lost(false), removed, "other")).rejects.toThrow("run with PULUMI_MESOS_CONFIRM=test");
-        await expect(undoStep(lost(false), removed, "test")).resolves.toContain("left as it is");
+        await expect(undoStep(lost(false), removed, "test:forget:bm4")).resolves.toContain("left as it is");
         await expect(undoStep(lost(true), { ...removed, machine: "1" }, undefined)).resolves.toContain("is gone");
     });
 

@@ -3,6 +3,9 @@ import type { SiteServers } from "../../../../operations/observe/servers";
 import { readOrphans } from "../../../../operations/observe/work/orphans";
 import { checkOrphanedVolumes } from "../../../../provider/resources/marathonVolumes";
 import { createAgent, FakeMesos } from "../../../fakes/mesos/mesos";
+import { forgetConsents, giveConsents } from "../../../support/consents";
+
+afterEach(forgetConsents);
 
 interface Cluster {
     /** Whether each is connected, by id. Each has one task. */
@@ -48,12 +51,13 @@ test.each<[string, Partial<Cluster>, boolean, RegExp]>([
     ["has a namesake in another Marathon", { frameworks: { old: true, new: true } }, false, /^$/],
     ["cannot be checked", { failing: "GET_AGENTS" }, false, /^warning: .*HTTP 500 ?$/],
 ])("a new database %s", async (_, cluster, confirmed, expected) => {
+    if (confirmed) giveConsents("test:empty:/db");
     const client = { getFacts: () => Promise.resolve({}), readPath: () => Promise.resolve({ frameworkId: "new" }) };
     const lines: string[] = [];
     const failures = await checkOrphanedVolumes(
         client as unknown as MarathonClient,
         mastersOf({ frameworks: { new: true }, volumes: ["old"], ...cluster }),
-        { cluster: "test", confirmed },
+        { cluster: "test" },
         { id: "/db", container: { volumes: [{ containerPath: "data", persistent: { size: 10 } }] } },
         { log: (severity, line) => lines.push(`${severity}: ${line}`) },
     );

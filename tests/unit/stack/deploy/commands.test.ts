@@ -46,7 +46,7 @@ beforeEach(() => {
     isLockLost = false;
     jest.mocked(startPrepared).mockReturnValue(engine.start);
     jest.mocked(isInTerminal).mockReturnValue(false);
-    jest.mocked(checkDestroy).mockResolvedValue({ PULUMI_MESOS_CONFIRM: "c" });
+    jest.mocked(checkDestroy).mockResolvedValue();
     jest.mocked(runUp).mockResolvedValue({ code: 3, stderr: "of up", hasSucceeded: false });
     jest.mocked(deploy).mockImplementation((_, work) => work(() => isLockLost));
 });
@@ -151,11 +151,11 @@ describe.each(["destroy", "import"])("%s", (verb) => {
     });
 });
 
-test("the volumes are checked before a destroy of the whole stack, and the plugin gets the confirmation", async () => {
+test("the volumes are checked before a destroy of the whole stack", async () => {
     await guard("destroy --target urn");
     expect(checkDestroy).not.toHaveBeenCalled();
     await guard("destroy");
-    expect(engine.find("destroy")?.env).toMatchObject({ PULUMI_MESOS_CONFIRM: "c" });
+    expect(checkDestroy).toHaveBeenCalledTimes(1);
     jest.mocked(checkDestroy).mockRejectedValue(new UserError("volumes would be lost"));
     expect(await guard("destroy")).toMatchObject({ code: 1 });
     expect(deploy).toHaveBeenCalledTimes(2);

@@ -167,9 +167,9 @@ describe("consents", () => {
         });
     });
 
-    test("a mistyped one is refused before the work", async () => {
-        process.env["PULUMI_MESOS_CONFIRM"] = "c,c:data:a,c:dta:b";
-        await expect(run()).rejects.toThrow('nothing was changed: PULUMI_MESOS_CONFIRM has "c:dta:b"');
+    test.each(["c:dta:b", "c"])("%s is none, and is refused before the work", async (wrong) => {
+        process.env["PULUMI_MESOS_CONFIRM"] = `c:data:a,${wrong}`;
+        await expect(run()).rejects.toThrow(`nothing was changed: PULUMI_MESOS_CONFIRM has "${wrong}"`);
         expect(steps).toEqual(["lock", "unlock"]);
     });
 });
@@ -209,7 +209,6 @@ describe("a checkout that lacks the deployed commit", () => {
     test.each([
         ["c:rollback:checkout", "", "deployed"],
         ["", "c:rollback:checkout", "deployed"],
-        ["", "c", "deployed"],
         ["c:data:checkout", "other:rollback:checkout", "refused"],
     ])("with the consents %p in the file and %p in the variable is %s", async (confirm, variable, outcome) => {
         declare({ confirm });
@@ -236,7 +235,7 @@ describe("a checkout that lacks the deployed commit", () => {
     });
 
     test("is asked about despite a consent, where none is needed", async () => {
-        declare({ confirm: "c" });
+        declare({ confirm: "c:rollback:checkout" });
         jest.mocked(isInTerminal).mockReturnValue(true);
         jest.mocked(askLine).mockResolvedValue("n");
         expect(await tryRun("ask")).toBe("refused");

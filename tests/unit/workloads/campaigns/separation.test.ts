@@ -15,7 +15,7 @@ import { deploy, pilot, settingsOf, siteWith } from "./sites";
 
 const FILE = "/etc/mesos-workers/production-pilot.password";
 const firstAgent = (plan: SitePlan): HostSpec => plan.pools[0]?.agents[0] as HostSpec;
-const asInputs = (spec: HostSpec) => ({ ...spec, cluster: "", confirmed: false });
+const asInputs = (spec: HostSpec) => ({ ...spec, cluster: "" });
 const listSecrets = ({ files }: HostSpec): string[] => Object.values(files).flatMap(({ secrets }) => secrets);
 
 test("two campaigns share neither a password nor a user, with each other or with the site", () => {

@@ -39,7 +39,7 @@ export function campaignWith(name: string, changes: Tree = {}, files: Files = {}
     if ("issues" in result) throw new Error(JSON.stringify(result.issues));
     const campaign = result.plan.workloads.campaigns.find((one) => one.name === name);
     if (campaign === undefined) throw new Error(`the plan has no campaign ${name}`);
-    return { ...campaign.member, cluster: "physics", confirmed: false };
+    return { ...campaign.member, cluster: "physics" };
 }
 
 export const settingsOf = ({ files, rollout }: HostConfigInputs): Campaign =>
@@ -62,7 +62,7 @@ export function deploy(declaration: Tree, before: State = []) {
         })),
     ];
     const members = new Map(
-        result.plan.workloads.campaigns.map(({ name, member }) => [name, { ...member, cluster: "", confirmed: false }]),
+        result.plan.workloads.campaigns.map(({ name, member }) => [name, { ...member, cluster: "" }]),
     );
     const ports = Object.fromEntries(
         Array.from(members, ([name, member]) => [name, [settingsOf(member).port, settingsOf(member).statusPort]]),
