@@ -1,9 +1,7 @@
 /** Where a text of a definition probably has passwords. A harmless value that is taken for one costs little. */
 import { asString, isObject, type Json } from "../../common/json";
 import type { Key } from "../../common/source/positions";
-
-/** Offsets of the first character, and after the last. */
-export type Span = readonly [start: number, end: number];
+import { findRandomTexts, isJumbled, type Span } from "./randomTexts";
 
 export interface Field {
     readonly text: string;
@@ -13,13 +11,18 @@ export interface Field {
 }
 
 const SECRET_WORD =
-    /(pass(word|wd|phrase)?|pwd|secret|token|credentials?|(api|access|private|secret)_?key|basic_?auth|auth_basic|webhook|authorization)(?![a-z])|(^|_)pw(_|$)|._(key|auth|salt)$/;
+    /(pass(word|wd|phrase)?|pwd|secret|token|credentials?|(api|access|private|secret)_?key|basic_?auth|auth_basic|webhook|authorization)(?![a-z])|(^|_)pw(_|$)|(^|_)(pat|sig|signature|cookie)$|._(key|auth|salt)$/;
 /** Such a name says where the password is, or how it is used. */
 const ABOUT_SECRET = /_(file|path|dir|ttl|timeout|length|stdin)$/;
 /** The password itself is elsewhere, or there is none. */
 const NO_PASSWORD = /^(|true|false|[|>][+-]?|\$[A-Z_][A-Z\d_]*|\$[{(].*)$/;
 /** Maps whose keys the author has chosen. */
-export const FREE_MAPS: readonly Key[] = ["env", "environment", "labels", "options"];
+const FREE_MAPS: readonly Key[] = ["env", "environment", "labels", "options"];
+
+/** Checks compare the other fields with each other and with the site, and cannot read secrets. */
+export const isFreeText = ({ path }: Field): boolean =>
+    FREE_MAPS.includes(path.at(-2) ?? "") ||
+    /(^|\/)(cmd|description|uri|path|args\/\d+|command\/.+|parameters\/\d+\/value)$/.test(path.join("/"));
 
 /** The one rule for variables, labels, options, headers and keys of embedded files. */
 function isSecretName(name: string): boolean {
@@ -76,13 +79,21 @@ function findStart({ text, path, previous }: Field): number | undefined {
     return isOneWord && isSecretName(name) ? name.length + 1 : undefined;
 }
 
+function findRandom(field: Field): Span[] {
+    const { text, path } = field;
+    // A generated password may have any punctuation.
+    if (FREE_MAPS.includes(path.at(-2) ?? "") && !/^-|\s|:\/\//.test(text) && isJumbled(text)) return [[0, text.length]];
+    return isFreeText(field) ? findRandomTexts(text) : [];
+}
+
 /** The spans may overlap. */
 export function findPasswords(field: Field): Span[] {
     const { text } = field;
     if (text.includes("PRIVATE KEY-----")) return [[0, text.length]];
     const start = findStart(field);
     const spans: Span[] = start === undefined ? [] : [[start, text.length]];
-    return [...spans, ...findInText(text)].filter((span) => !NO_PASSWORD.test(text.slice(...span)));
+    const named = [...spans, ...findInText(text)].filter((span) => !NO_PASSWORD.test(text.slice(...span)));
+    return [...named, ...findRandom(field)];
 }
 
 export function mapTexts(

@@ -1,7 +1,8 @@
 /** Replaces passwords by references. A value that is secret anywhere is replaced everywhere, and becomes one secret. */
 import { unescape } from "node:querystring";
 import type { JsonObject } from "../../common/json";
-import { type Field, findPasswords, FREE_MAPS, mapTexts, type Span } from "./findPasswords";
+import { type Field, findPasswords, isFreeText, mapTexts } from "./findPasswords";
+import type { Span } from "./randomTexts";
 
 /** Shorter values, such as 1 or yes, are equal by chance. */
 const MIN_SHARED_CHARS = 4;
@@ -27,11 +28,6 @@ const listSpellings = (value: string): string[] => [
     value.replaceAll("'", "'\\''"),
     value.replace(/["$\\`]/g, "\\$&"),
 ];
-
-/** Checks compare the other fields with each other and with the site, and cannot read secrets. */
-const isFreeText = ({ path }: Field): boolean =>
-    FREE_MAPS.includes(path.at(-2) ?? "") ||
-    /(^|\/)(cmd|description|uri|path|args\/\d+|command\/.+|parameters\/\d+\/value)$/.test(path.join("/"));
 
 function findValue(text: string, value: string): Span[] {
     const spans: Span[] = [];

@@ -161,3 +161,39 @@ test("passwords that begin alike are told apart", () => {
     );
     expect(definition).toEqual({ cmd: "a ${secret:s12:raw} password-3 ${secret:s2:raw}" });
 });
+
+test.each([
+    ["GITHUB", `ghp_${"r8Kq2ZxW9vTb4LmN7cYd".repeat(2)}`],
+    ["NODES", "WZQKXJHDNVBRTYPLMGFC"],
+    ["AWS", "q7Rt/K2mXw+Zp9/bLx4VnCe1Ys8/HdJ3uGf6Ta0o"],
+    ["SESSION", "eyJhbGciOiJub25lIn0.eyJzdWIiOiJhbm4ifQ.x9Kd2LqP7w"],
+    ["CONSUL", "3f2a9c1e-77b0-4d1c-9a55-0c6e1b2d4f88"],
+    ["SEED", "9f86d081884c7d659a2feaa0c55ad015"],
+    ["LOGIN", "YW5uOmh1c2gtbWFkZS11cA=="],
+])("a random value leaves, although it is only called %s", (name, value) => {
+    const forms: JsonObject[] = [{ env: { [name]: value } }, { args: [value] }, { cmd: `${name}=${value} serve` }];
+    for (const form of forms) expect([form, capture(form).values]).toEqual([form, [value]]);
+});
+
+test.each<[JsonObject, string]>([
+    [{ env: { DB: "k#9Lp!2xQ&z7mW" } }, "k#9Lp!2xQ&z7mW"],
+    [{ env: { RABBITMQ_ERLANG_COOKIE: "biscuit" } }, "biscuit"],
+    [{ fetch: [{ uri: "https://store.test/a.tgz?sv=2030-01-01&sig=abc%2Bdef%3D&sp=r" }] }, "abc%2Bdef%3D"],
+    [{ fetch: [{ uri: "https://store.test/s/Zp9bLx4VnCe1Ys8H/a.tgz" }] }, "Zp9bLx4VnCe1Ys8H"],
+])("only the secret part of %j leaves", (fields, value) => expect(capture(fields).values).toEqual([value]));
+
+test.each([
+    "org.apache.spark.deploy.mesos.MesosClusterDispatcher",
+    "-XX:+UseG1GC -XX:+UseConcMarkSweepGC -XX:+UseCMSInitiatingOccupancyOnly -Xmx512m",
+    "/cvmfs/sw.example.org/el9-x86_64/Packages/O2/v1.2.3-1/bin/o2-sim",
+    "https://example.org/downloads/spark-2.4.8-bin-hadoop2.7.tgz?mirror=eu-west-1",
+    `registry.example.org:5000/team/web@sha256:${"9f86d081".repeat(8)}`,
+    "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+    "9223372036854775807",
+    "2030-01-01T00:00:00Z",
+])("%s stays readable", (text) => expect(capture({ cmd: `serve ${text}`, env: { A: text } }).values).toEqual([]));
+
+test("ids and images stay readable, even if they look random", () => {
+    const container = { docker: { image: "web:9f86d081884c7d659a2f" } };
+    expect(capture({ id: "/3f2a9c1e-77b0-4d1c-9a55-0c6e1b2d4f88", container }).values).toEqual([]);
+});
