@@ -82,7 +82,8 @@ function findStart({ text, path, previous }: Field): number | undefined {
 function findRandom(field: Field): Span[] {
     const { text, path } = field;
     // A generated password may have any punctuation.
-    if (FREE_MAPS.includes(path.at(-2) ?? "") && !/^-|\s|:\/\//.test(text) && isJumbled(text)) return [[0, text.length]];
+    if (FREE_MAPS.includes(path.at(-2) ?? "") && !/^-|\s|:\/\//.test(text) && isJumbled(text))
+        return [[0, text.length]];
     return isFreeText(field) ? findRandomTexts(text) : [];
 }
 

@@ -42,9 +42,9 @@ export interface DeployRequest {
     /** Others wait for it, and it gives way to them at once. @default false */
     readonly isRoutine?: boolean;
     /**
-     * If the checkout would undo the last deployment: `protect` needs a consent if that came from another user or folder; `ask` asks in a
-     * terminal, and otherwise does the same; `refuse` asks too, but otherwise needs a consent whoever has deployed; `ignore` is for work
-     * that deploys nothing from the checkout.
+     * If the checkout may undo the last deployment: `protect` needs a consent if that came from another user or folder; `ask` asks in a
+     * terminal, and otherwise does the same; `refuse` asks too, but otherwise needs a consent if a commit is missing, whoever has deployed
+     * it; `ignore` is for work that deploys nothing from the checkout.
      */
     readonly staleCheckout: "ignore" | "warn" | "protect" | "ask" | "refuse";
     /** @default - those of the location's site */
@@ -97,7 +97,7 @@ export async function checkCheckout(
             throw new DeploymentRefused("nothing was changed");
     } else if ((mode === "refuse" ? lacksCommit : undoesOthers) === true)
         throw new DeploymentRefused(
-            `nothing was changed: this checkout would undo the last deployment\n  fix: pull it; to roll it back, ${adviseConsent(site.cluster, "rollback", "checkout")}`,
+            `nothing was changed: this checkout may undo the last deployment\n  fix: get the deployed files first; to deploy this checkout all the same, ${adviseConsent(site.cluster, "rollback", "checkout")}`,
         );
 }
 

@@ -23,7 +23,7 @@ export interface Comparison {
     readonly isStale: boolean;
     /** It would undo a commit. @default false */
     readonly lacksCommit?: boolean;
-    /** That is certain, which it is not outside Git, and the deployment came from another user or folder. @default false */
+    /** The deployment that it may undo came from another user or folder. @default false */
     readonly undoesOthers?: boolean;
     readonly text: string;
 }
@@ -140,6 +140,7 @@ export async function compareCheckout(last: Update, { folder, file }: Checkout):
     const { "git.head": head = "", "git.dirty": dirty, "git.author": author = "unknown" } = last.environment ?? {};
     const commit = /^[0-9a-f]{7,64}$/.test(head) ? head : undefined;
     const origin = ORIGIN.exec(last.message)?.[1];
+    const isOfOthers = origin !== describeOrigin(folder);
     const source = commit === undefined ? "files outside Git" : `commit ${commit.slice(0, 8)} of ${author}`;
     const event = last.result === "failed" ? "last deployment failed" : "last deployed";
     const summary = `${event} at ${last.startTime}${origin === undefined ? "" : ` by ${origin}`}: ${source}${dirty === "true" ? ", with uncommitted changes" : ""}`;
@@ -148,6 +149,7 @@ export async function compareCheckout(last: Update, { folder, file }: Checkout):
         return {
             isStale: true,
             lacksCommit: work !== undefined,
+            undoesOthers: isOfOthers,
             text: [`warning: ${reason}`, summary, ...(work ?? []), ...settings, `fix: ${fix}`].join("\n  "),
         };
     };
@@ -157,16 +159,13 @@ export async function compareCheckout(last: Update, { folder, file }: Checkout):
             "this shallow clone cannot fetch its history, so it may lack the last deployed commit",
             "clone the whole history, or look for changes in the preview that are not yours",
         );
-    if (commit !== undefined && !isContained) {
-        const warning = warn(
+    if (commit !== undefined && !isContained)
+        return warn(
             "this checkout does not contain the last deployed commit",
             "pull or merge that commit first, unless you mean to roll it back",
             await listMissingWork(folder, commit),
         );
-        const isInGit = (await runGit(folder, "rev-parse", "HEAD")) !== undefined;
-        return { ...warning, undoesOthers: isInGit && origin !== describeOrigin(folder) };
-    }
-    if ((commit === undefined || dirty === "true") && origin !== undefined && origin !== describeOrigin(folder))
+    if ((commit === undefined || dirty === "true") && origin !== undefined && isOfOthers)
         return warn(
             "the last deployment was made from uncommitted files in another folder, so this run may undo it",
             "get those files first, or look for changes in the preview that are not yours",

@@ -14,7 +14,9 @@ const site = {
 };
 const stack = new Stack(site);
 const pathOf = (name: string): string => join(stack.dir, name);
-const startUp = (cwd = stack.dir): Command => new Command(["up", "--yes", "--skip-preview"], cwd, stack.env());
+const startUp = (cwd = stack.dir, env: NodeJS.ProcessEnv = {}): Command =>
+    new Command(["up", "--yes", "--skip-preview"], cwd, { ...stack.env(), ...env });
+const ROLLBACK = { PULUMI_MESOS_CONFIRM: "beta:rollback:checkout" };
 const PROGRAM = `new pulumi.CustomResource("mesos:index:GeneratedSecret", "word", { length: 32 });`;
 
 beforeAll(async () => {
@@ -23,7 +25,7 @@ beforeAll(async () => {
 });
 afterAll(() => stack.remove());
 
-test("an unattended up from another folder warns and goes on, and clears a pending creation whose resource exists", async () => {
+test("an unattended up from another folder needs a consent, and clears a pending creation whose resource exists", async () => {
     const file = pathOf("state/.pulumi/stacks/pulumi-mesos/test.json");
     const state = JSON.parse(readFileSync(file, "utf8")) as { checkpoint: { latest: { resources: object[] } } };
     const { latest } = state.checkpoint;
@@ -34,7 +36,9 @@ test("an unattended up from another folder warns and goes on, and clears a pendi
     for (const name of ["Pulumi.yaml", "Pulumi.test.yaml", "program.js", "mesos-plugin"])
         cpSync(pathOf(name), pathOf(`copy/${name}`), { recursive: true });
 
-    const text = await startUp(pathOf("copy")).succeed();
+    const refusal = expect.stringContaining("beta:rollback:checkout") as string;
+    expect(await startUp(pathOf("copy")).ended).toEqual({ status: 1, text: refusal });
+    const text = await startUp(pathOf("copy"), ROLLBACK).succeed();
     expect(text).toMatch(/may undo it\n +last deployed at .* by \S+@\S+ in .*\n.*\n +change cluster\n +fix/);
     expect(text).toContain("cleared the pending creation of word");
     expect(readFileSync(file, "utf8")).not.toContain("pending_operations");
@@ -57,7 +61,7 @@ test.each([
     // It ignores the cancellation for a while, as a rollout does.
     stack.useBareProgram(`${PROGRAM} process.on("SIGINT", () => setTimeout(process.exit, 1000));
         require("fs").writeFileSync(${JSON.stringify(mark)}, ""); setTimeout(() => {}, 60000);`);
-    const up = startUp();
+    const up = startUp(stack.dir, ROLLBACK);
     await until(() => existsSync(mark), 300_000);
     process.kill(sign * up.pid, "SIGINT");
     expect((await up.ended).text.match(/received; (cancelling|terminating)/g)).toEqual(["received; cancelling"]);

@@ -134,7 +134,7 @@ describe.each([
     test("a checkout that would undo the last deployment", async () => {
         jest.spyOn(PulumiStack.prototype, "findLastDeployment").mockResolvedValue({} as Update);
         jest.mocked(compareCheckout).mockResolvedValue({ isStale: true, lacksCommit: true, text: "" });
-        await expect(run(createCall())).rejects.toThrow("would undo the last deployment");
+        await expect(run(createCall())).rejects.toThrow("may undo the last deployment");
     });
 
     test("a rehearsal that is not admitted, before it connects to any host", async () => {

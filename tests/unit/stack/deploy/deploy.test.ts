@@ -249,7 +249,7 @@ describe("no refusal", () => {
         expect(askLine).not.toHaveBeenCalled();
     });
 
-    test("if only uncommitted files may be missing", async () => {
+    test("of a restore if only uncommitted files may be missing", async () => {
         jest.mocked(compareCheckout).mockResolvedValue({ ...LACKS_COMMIT, lacksCommit: false });
         expect(await run()).toEqual({ hasSucceeded: true });
     });

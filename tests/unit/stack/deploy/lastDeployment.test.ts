@@ -76,7 +76,7 @@ test("a commit that was never fetched is missing; one that was only reworded is 
 });
 
 test("files outside Git are known only to the folder that has deployed them", async () => {
-    expect(await compareCheckout(deployed(""), checkout)).toMatchObject({ isStale: true, lacksCommit: false });
+    expect(await compareCheckout(deployed(""), checkout)).toMatchObject({ lacksCommit: false, undoesOthers: true });
     expect(await composeMessage(folder)).toMatch(/^Add a job \(by \S+@\S+ in \//);
     const unsigned = deployed("", { message: "By hand", environment: null });
     expect(await compareCheckout(unsigned, checkout)).toEqual({
@@ -127,17 +127,20 @@ test("uncommitted changes from another folder may be undone, even if the commit 
     expect(await compareCheckout(deployed(first, { environment }), checkout)).toMatchObject({
         isStale: true,
         lacksCommit: false,
+        undoesOthers: true,
         text: expect.stringContaining(" of unknown, with uncommitted changes\n") as string,
     });
+    const own = deployed(first, { environment, message: await composeMessage(folder) });
+    expect(await compareCheckout(own, checkout)).toMatchObject({ isStale: false });
 });
 
-test("the work of others is not undone by the folder that has deployed it, nor for certain by one outside Git", async () => {
+test("the work of others is undone by any folder that lacks it, also outside Git, but not by the one that has deployed it", async () => {
     const missing = "a".repeat(40);
     const own = deployed(missing, { message: await composeMessage(folder) });
     expect(await compareCheckout(own, checkout)).toMatchObject({ lacksCommit: true, undoesOthers: false });
     expect(await compareCheckout(deployed(missing), checkout)).toMatchObject({ lacksCommit: true, undoesOthers: true });
     const outside = { folder: join(folder, "none"), file: checkout.file };
-    expect(await compareCheckout(deployed(first), outside)).toMatchObject({ isStale: true, undoesOthers: false });
+    expect(await compareCheckout(deployed(first), outside)).toMatchObject({ isStale: true, undoesOthers: true });
 });
 
 describe("a shallow clone", () => {
@@ -158,14 +161,17 @@ describe("a shallow clone", () => {
         expect(comparison).toMatchObject({ isStale: true, lacksCommit: true });
     });
 
-    test("gets a warning if it cannot fetch", async () => {
+    test("that cannot fetch may undo the work of others, but not its own", async () => {
         const alone = clone("alone");
         git("-C", alone.folder, "remote", "set-url", "origin", join(folder, "none"));
         expect(await compareCheckout(deployed(first), alone)).toMatchObject({
             isStale: true,
             lacksCommit: false,
+            undoesOthers: true,
             text: expect.stringContaining("shallow clone cannot fetch") as string,
         });
+        const own = deployed(first, { message: await composeMessage(alone.folder) });
+        expect(await compareCheckout(own, alone)).toMatchObject({ undoesOthers: false });
     });
 });
 
