@@ -24,8 +24,11 @@ export interface RunContext {
      * @default - an ordinary run
      */
     readonly purpose?: "repair" | "adopt" | "autoscale" | "review" | "recover";
-    /** A restore keeps what is deployed where `up` would ask for a choice. These values are from the state that it has begun with. */
-    readonly keptValues?: readonly { readonly path: readonly string[]; readonly keep: Json }[];
+    /** A restore keeps what is deployed where `up` would ask for a choice. The values are from the state that it has begun with. */
+    readonly kept?: {
+        readonly cluster: string;
+        readonly values: readonly { readonly path: readonly string[]; readonly keep: Json }[];
+    };
     /** What is renewed when it is due. @default - certificates and their authority */
     readonly renews?: "nothing" | "certificates";
     /** The command that has the site's lock. */

@@ -4,7 +4,8 @@ import { checkChosenPorts } from "./checks/ports";
 import { mergeRepeated } from "./checks/report";
 import { checkStockQuotas } from "./checks/stockQuotas";
 import { readFolders } from "./definitionFolders";
-import { chooseDefaults } from "./deployed/defaults";
+import { Choices } from "./deployed/choices";
+import { choose } from "./deployed/chosenPorts";
 import { type Place, readPlace } from "./deployed/place";
 import { addRepositories } from "./deployed/repositories";
 import type { ReadResources, StackState } from "./deployed/state";
@@ -17,9 +18,9 @@ import { makePlan } from "./plan/site";
 import { readSiteFiles } from "./plan/siteFiles";
 import type { SitePlan } from "./plan/types";
 import { planWork, type WorkPlan, type WorkSources } from "./plan/work";
-import type { SiteConfig, SiteDeclaration } from "./schema";
-import { findChangedDefaults } from "./upgrade";
-import { describeChange } from "./upgrade/changedDefault";
+import type { SiteConfig } from "./schema";
+import { findChangedDefaults, listKeptValues } from "./upgrade";
+import { describeChange, isHarmful } from "./upgrade/changedDefault";
 import { validateSite } from "./validate";
 import { checkPrerequisites } from "./workloads/prerequisites";
 import { workloads } from "./workloads/workload";
@@ -35,8 +36,8 @@ export type PlanResult =
     | {
           readonly plan: SitePlan;
           readonly site: SiteConfig;
-          /** The earlier defaults that the site keeps, for the state. @default - the state cannot be read, so they are unknown */
-          readonly keptDefaults?: readonly string[];
+          /** The ports and users that were chosen, for the state. @default - the state cannot be read, so they are unknown */
+          readonly choices?: readonly string[];
       }
     | { readonly issues: readonly Issue[] };
 
@@ -56,35 +57,28 @@ export function planSite(
     const { site, hosts, issues, warnings } = validateSite(config);
     if (site === undefined) return { issues };
     const read = root === undefined ? undefined : readSiteFiles(site, root);
-    const faults = [...issues, ...(read?.issues ?? []), ...checkRehearsedState(site, readResources)];
-    if (faults.length > 0) return { issues: faults };
+    const ofRehearsal = checkRehearsedState(site, readResources);
+    if (ofRehearsal.length > 0) return { issues: [...issues, ...ofRehearsal] };
     const resources = readResources();
-    const changes = findChangedDefaults({
-        site,
-        declared: config as SiteDeclaration,
-        hosts,
-        resources: resources ?? [],
-    });
-    const refused = changes.filter(({ harm }) => harm !== undefined);
-    if (refused.length > 0) return { issues: refused.map(describeChange) };
-    const { site: chosen, kept, warnings: ofDefaults } = chooseDefaults(site, hosts, resources);
+    const changes = findChangedDefaults(site, config, hosts, resources ?? []);
+    // A fault may follow from a default that the administrator is about to decline.
+    const refusals = changes.some(isHarmful) ? listKeptValues(config, resources ?? []).map(describeChange) : [];
+    const faults = [...issues, ...(read?.issues ?? []), ...refusals];
+    if (faults.length > 0) return { issues: faults };
+    const choices = new Choices(resources);
+    const allWarnings = [...warnings, ...(read?.warnings ?? []), ...changes.map(describeChange)];
+    const chosen = choose(site, choices, resources, allWarnings);
     const clashes = checkChosenPorts(chosen, hosts);
     if (clashes.length > 0) return { issues: clashes };
-    const ofChanges = workloads.list().flatMap(({ checkDeployed }) => checkDeployed?.(chosen, resources ?? []) ?? []);
-    const allWarnings = [
-        ...warnings,
-        ...(read?.warnings ?? []),
-        ...changes.map(describeChange),
-        ...ofDefaults,
-        ...ofChanges,
-    ];
+    for (const { checkDeployed } of workloads.list())
+        allWarnings.push(...(checkDeployed?.(chosen, resources ?? []) ?? []));
     const place = chosen.openstack && readPlace(resources ?? []);
     const planned =
         place === undefined
             ? { plan: makePlan(chosen, hosts, allWarnings, read?.files), site: chosen }
             : placeSite(chosen, { ...place, addresses: addresses ?? place.addresses }, allWarnings, read?.files);
-    const plan = addRepositories(planned.plan, chosen, hosts, () => resources, kept);
-    return { site: planned.site, plan, keptDefaults: resources && kept.toRecord() };
+    const plan = addRepositories(planned.plan, chosen, hosts, () => resources, choices);
+    return { site: planned.site, plan, choices: resources && choices.toRecord() };
 }
 
 /** Plans a valid site with the addresses and regions that it has in OpenStack. */

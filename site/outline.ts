@@ -3,7 +3,8 @@ import { checkBastions, checkHosts } from "./checks/hosts";
 import { hostUses } from "./checks/hostUses";
 import { checkReferences } from "./checks/references";
 import { Report } from "./checks/report";
-import { chooseDefaults } from "./deployed/defaults";
+import { Choices } from "./deployed/choices";
+import { choose } from "./deployed/chosenPorts";
 import { readPlace } from "./deployed/place";
 import { expandRanges } from "./hostRanges";
 import { expandHosts, type Host } from "./plan/hosts";
@@ -63,7 +64,7 @@ function planOutline(declared: SiteConfig, isWanted: (host: Host) => boolean): O
     const input = { site: divided, hosts, uses: hostUses(divided) };
     for (const check of [checkHosts, checkBastions, checkReferences]) check(input, report);
     if (issues.length + report.errors.length > 0) return undefined;
-    const chosen = chooseDefaults(divided, hosts).site;
+    const chosen = choose(divided, new Choices());
     const site = { ...chosen, place: chosen.openstack && readPlace([]) };
     return { site: { ...site, pools: declared.pools }, plan: { ...makePlan(site, hosts, []), otherAgents } };
 }

@@ -2,13 +2,15 @@
 import type { RecordedResource } from "../clients/pulumiState";
 import type { Origins } from "../components/site/inspector";
 import { formatIssues, planSite, type PlanResult, type SitePlan } from "../site";
-import type { SiteRecord } from "../site/deployed/record";
+import { selectSiteResources, type SiteRecord } from "../site/deployed/record";
 import type { ReadResources } from "../site/deployed/state";
 import { mergeSiteFiles } from "../site/siteSources";
 import { expandHome, type LoadedStack, loadStack } from "../site/load";
 import { outlineSite } from "../site/outline";
 import type { Host } from "../site/plan/hosts";
 import type { SiteConfig } from "../site/schema";
+import { listKeptValues, withKeptValues } from "../site/upgrade";
+import type { ChangedDefault } from "../site/upgrade/changedDefault";
 import "../workloads";
 import { locateStack, type StackFiles } from "./stackFiles";
 
@@ -32,39 +34,59 @@ export interface StackLocation extends StackFiles {
     readonly recorded?: RecordedSite;
     /** For a stack whose file is not marked yet. @default - as declared */
     readonly rehearsal?: SiteConfig["rehearsal"];
+    /** For the fields that the declaration leaves out; see {@link keepDeployed}. @default - they have their defaults */
+    readonly keptValues?: readonly ChangedDefault[];
 }
 
-const withRehearsal = (config: unknown, rehearsal: StackLocation["rehearsal"]): unknown =>
-    rehearsal === undefined ? config : { ...(config as object), rehearsal };
+type Additions = Pick<StackLocation, "rehearsal" | "keptValues">;
+
+const withAdditions = (config: unknown, { rehearsal, keptValues = [] }: Additions): unknown =>
+    withKeptValues(rehearsal === undefined ? config : { ...(config as object), rehearsal }, keptValues);
+
+const readDeclaration = ({ file, folder, recorded }: StackLocation) =>
+    recorded === undefined ? loadStack(file) : mergeSiteFiles(recorded.config, folder);
+
+/**
+ * For a verb that works on the site as it is deployed, even if the declaration has yet to choose between that and a new default.
+ *
+ * @param resources those of the whole stack
+ * @param isKept @default - all that differ from their defaults
+ */
+export function keepDeployed(
+    location: StackLocation,
+    resources: readonly RecordedResource[],
+    isKept: (change: ChangedDefault) => boolean = () => true,
+): StackLocation {
+    const own = selectSiteResources(location.recorded?.name, resources);
+    return { ...location, keptValues: listKeptValues(expandHome(readDeclaration(location).config), own, isKept) };
+}
 
 /** The other parameters are those of {@link planSite}. */
 export function planStackFile(
     file: string,
     readResources?: ReadResources,
     root?: string,
-    rehearsal?: StackLocation["rehearsal"],
+    additions: Additions = {},
 ): { readonly stack: LoadedStack; readonly result: PlanResult } {
     const stack = loadStack(file);
     const result: PlanResult =
         stack.issues.length > 0
             ? { issues: stack.issues }
-            : planSite(withRehearsal(stack.config, rehearsal), readResources, root);
+            : planSite(withAdditions(stack.config, additions), readResources, root);
     return { stack, result: "issues" in result ? { issues: stack.locate(result.issues, file) } : result };
 }
 
-export function planLocation(
-    { file, folder, recorded, rehearsal }: StackLocation,
-    readResources?: ReadResources,
-): PlanResult {
-    if (recorded === undefined) return planStackFile(file, readResources, undefined, rehearsal).result;
+export function planLocation(location: StackLocation, readResources?: ReadResources): PlanResult {
+    const { file, folder, recorded } = location;
+    if (recorded === undefined) return planStackFile(file, readResources, undefined, location).result;
     const { config, issues, locate } = mergeSiteFiles(recorded.config, folder);
     const result =
-        issues.length > 0 ? { issues } : planSite(withRehearsal(expandHome(config), rehearsal), readResources);
+        issues.length > 0 ? { issues } : planSite(withAdditions(expandHome(config), location), readResources);
     return "issues" in result ? { issues: locate(result.issues) } : result;
 }
 
 /**
- * @param readResources the state, for the defaults that a deployed site keeps. @default - those of a new site
+ * @param readResources the state, for the ports and users that were chosen. @default - those of a new site
  * @throws {Error} with every error in the declaration
  */
 export function requirePlan(
@@ -86,9 +108,10 @@ export function requireOutline(
     location: StackLocation,
     isWanted: (host: Host) => boolean,
 ): { readonly plan: SitePlan; readonly site: SiteConfig } {
-    const { file, folder, recorded } = location;
-    const { config, issues } = recorded === undefined ? loadStack(file) : mergeSiteFiles(recorded.config, folder);
-    return (issues.length === 0 ? outlineSite(expandHome(config), isWanted) : undefined) ?? requirePlan(location);
+    const { config, issues } = readDeclaration(location);
+    const outline =
+        issues.length === 0 ? outlineSite(withAdditions(expandHome(config), location), isWanted) : undefined;
+    return outline ?? requirePlan(location);
 }
 
 /**

@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from "node:util";
 import type { RecordedResource } from "../clients/pulumiState";
 import { UserError } from "../common/errors";
 import { placeSite, type SitePlan } from "../site";
+import { Choices } from "../site/deployed/choices";
 import { choosePorts } from "../site/deployed/chosenPorts";
-import { findDefaultsRecord, KeptDefaults } from "../site/deployed/keptDefaults";
 import { readPlace } from "../site/deployed/place";
 import { selectSiteResources } from "../site/deployed/record";
 import { keepMembers, listAssigned } from "../site/plan/elastic";
@@ -13,8 +13,8 @@ import { makePlan } from "../site/plan/site";
 import type { SiteConfig } from "../site/schema";
 import { hasPlaceholder } from "../site/unknownValues";
 import { ExcerptStack } from "./excerptStack";
-import type { StackLocation } from "./location";
-import type { StateResource } from "./pulumiStack";
+import { keepDeployed, type StackLocation } from "./location";
+import type { PulumiStack, StateResource } from "./pulumiStack";
 
 interface Planned {
     readonly site: SiteConfig;
@@ -23,10 +23,19 @@ interface Planned {
 
 type Location = Pick<StackLocation, "stack" | "folder" | "recorded">;
 
+/** {@link keepDeployed} with the stack's state. If that cannot be read, the defaults apply; whatever needs the state reports why. */
+export async function locateDeployed(
+    location: StackLocation,
+    stack: Pick<PulumiStack, "exportState"> = new ExcerptStack(location.folder, location.stack),
+): Promise<StackLocation> {
+    const state = await stack.exportState().catch(() => undefined);
+    return keepDeployed(location, state?.resources ?? []);
+}
+
 /** Elastic pools keep the hosts that they have in the plan. */
 export function withPlace(planned: Planned, { recorded }: Location, resources: readonly StateResource[]): Planned {
     const own = selectSiteResources(recorded?.name, resources as readonly RecordedResource[]);
-    const withPorts = choosePorts(planned.site, new KeptDefaults(findDefaultsRecord(own)), own);
+    const withPorts = choosePorts(planned.site, new Choices(own), own);
     if (planned.plan.openstack === undefined)
         return isDeepStrictEqual(withPorts.chosenPorts, planned.site.chosenPorts)
             ? planned

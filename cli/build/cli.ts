@@ -14,7 +14,7 @@ import type { SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { connectMachines } from "../../stack/connections";
 import { requirePlan, type StackLocation } from "../../stack/location";
-import { completeAddresses } from "../../stack/placedSite";
+import { completeAddresses, locateDeployed } from "../../stack/placedSite";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { readPageAuthorities } from "../../stack/stackSecrets";
 import { locateSite } from "../../stack/recordedSite";
@@ -40,7 +40,7 @@ function parseAssignments(option: string, form: string, assignments: readonly st
 /** The plan of the site, with the certificates of its own authority where Metronome's are signed by it. */
 async function planTrustingSite(location: StackLocation): Promise<{ plan: SitePlan; site: SiteConfig }> {
     const { stack, folder, recorded } = location;
-    const { plan, site } = await completeAddresses(requirePlan(location), location);
+    const { plan, site } = await completeAddresses(requirePlan(await locateDeployed(location)), location);
     if (site.metronome?.tls?.issuer !== "site") return { plan, site };
     const { authorities = "" } = recorded ?? (await new PulumiStack(folder, stack).readOutputs());
     return { plan: withAuthorities(plan, authorities), site };

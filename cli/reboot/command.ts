@@ -14,7 +14,7 @@ import { mergeSiteFiles } from "../../site/siteSources";
 import { loadStack } from "../../site/load";
 import { listServices } from "../../site/plan/services";
 import { requirePlan, type StackLocation } from "../../stack/location";
-import { completeAddresses } from "../../stack/placedSite";
+import { completeAddresses, locateDeployed } from "../../stack/placedSite";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { locateSite } from "../../stack/recordedSite";
 import type { RebootOptions } from "./verb";
@@ -39,7 +39,7 @@ function readSettings(
 
 /** The state has the services as they run, with the passwords for their health checks. */
 async function readHosts(location: StackLocation): Promise<DeployedHost[]> {
-    const { plan } = await completeAddresses(requirePlan(location), location);
+    const { plan } = await completeAddresses(requirePlan(await locateDeployed(location)), location);
     const stack = new PulumiStack(location.folder, location.stack).readOnly();
     const resources = (await stack.exportState()) === undefined ? [] : await stack.revealResources();
     const hosts = listDeployedHosts(resources, plan.cluster, listServices(plan));

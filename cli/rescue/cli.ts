@@ -20,13 +20,15 @@ import { describeProgram, readEncryptedProgram, readProgram } from "../../operat
 import { describeBareSite, ProgramSites } from "../../operations/rescue/programSites";
 import { Progress } from "../../operations/rescue/progress";
 import { checkRestore, planStateRestore, runRestore } from "../../operations/restore/command";
+import { keepForRestore } from "../../operations/restore/keptValues";
 import { readSite, requirementsFor, type RescueSite, requireBackup } from "../../operations/rescue/site";
 import { connectMachines } from "../../operations/rescue/siteStore";
 import { keepMembers } from "../../site/plan/elastic";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
 import { deploy } from "../../stack/deploy/deploy";
-import type { RecordedSite, StackLocation } from "../../stack/location";
+import { planLocation, type RecordedSite, type StackLocation } from "../../stack/location";
 import { recoverMembers } from "../../stack/members";
+import { locateDeployed } from "../../stack/placedSite";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { locateSite, readRecordedSites } from "../../stack/recordedSite";
 import { formatSnapshot } from "./snapshotLine";
@@ -219,13 +221,21 @@ async function listSites(
     return recorded.length > 0 || name === "backup" ? recorded : programSites.list(location);
 }
 
+/** None of these verbs waits for the choice between a deployed setting and its new default. */
+function keepSettings(name: RescueCommand, location: StackLocation, session: Session): Promise<StackLocation> {
+    if (name === "restore") return keepForRestore(location, session);
+    const needsState = name === "backup" || "issues" in planLocation(location);
+    return needsState ? locateDeployed(location) : Promise.resolve(location);
+}
+
 async function prepareCall(name: RescueCommand, options: RescueOptions): Promise<Call> {
     const progress = new Progress();
     const session = { options, progress, programSites: new ProgramSites((line) => progress.log(line)) };
     const location = await locateSite(options, (stack) => listSites(name, stack, session));
     Object.assign(process.env, prepareCloudVariables(location, "change"));
     const apps = options.rehearse === "none" ? [] : options.rehearse?.split(",").map((id) => id.replace(/^\/?/, "/"));
-    return openCall(commands[name], { ...location, rehearsal: apps && { apps } }, session);
+    const declared = { ...location, rehearsal: apps && { apps } };
+    return openCall(commands[name], await keepSettings(name, declared, session), session);
 }
 
 /** @returns the exit status */

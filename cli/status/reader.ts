@@ -27,7 +27,7 @@ import { prepareCloudVariables } from "../../stack/cloudVariables";
 import { connectMachines } from "../../stack/connections";
 import { planDeclaredWork } from "../../stack/declaredWork";
 import { ExcerptStack } from "../../stack/excerptStack";
-import { requirePlan, type StackLocation } from "../../stack/location";
+import { keepDeployed, requirePlan, type StackLocation } from "../../stack/location";
 import { readMembers } from "../../stack/members";
 import { requireAddresses } from "../../stack/placedSite";
 import { runPreview } from "../../stack/preview/runPreview";
@@ -93,7 +93,7 @@ export async function planDeployedSite(options: SiteOptions): Promise<DeployedSi
     const readState = createStateReader(ExcerptStack.open(location), state);
     const deployed = await readState();
     const { plan: declared, site } = requirePlan(
-        location,
+        keepDeployed(location, deployed ?? []),
         () => deployed && selectSiteResources(location.recorded?.name, deployed),
     );
     requireAddresses(declared, location);

@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { formatCommand } from "../../common/commandText";
 import { GeneratedSecret, type GeneratedSecretArgs } from "../../provider/sdk";
+import { CHOICES } from "../../site/deployed/choices";
 import { FORMER_SERVICES, type FormerService } from "../../site/deployed/formerServices";
-import { KEPT_DEFAULTS } from "../../site/deployed/keptDefaults";
 import type { LeavingServer } from "../../site/deployed/leaving";
 import { SECRETS_TYPE } from "../../site/deployed/record";
 import { fillSecrets, secretsIn, valuesIn } from "../../site/plan/secrets";
@@ -43,7 +43,7 @@ export class SiteSecrets extends pulumi.ComponentResource {
      * @param created values from other resources, such as certificates, by the names in their marks. @default - none
      * @param leaving by the name of a secret, the servers that have it and are being removed. @default - none
      * @param opts options of the resource
-     * @param keptDefaults recorded here, because every site has this component. @default - they are unknown
+     * @param choices recorded here, because every site has this component. @default - they are unknown
      * @param formerServices recorded for the same reason. @default - none
      */
     public constructor(
@@ -53,7 +53,7 @@ export class SiteSecrets extends pulumi.ComponentResource {
         created: ReadonlyMap<string, pulumi.Output<string>> = new Map(),
         leaving: ReadonlyMap<string, readonly LeavingServer[]> = new Map(),
         opts?: pulumi.ComponentResourceOptions,
-        keptDefaults?: readonly string[],
+        choices?: readonly string[],
         formerServices?: Promise<readonly FormerService[] | undefined>,
     ) {
         super(SECRETS_TYPE, name, {}, opts);
@@ -70,7 +70,7 @@ export class SiteSecrets extends pulumi.ComponentResource {
             );
         }
         for (const [mark, value] of created) this.values.set(mark, value);
-        this.registerOutputs({ [KEPT_DEFAULTS]: keptDefaults, [FORMER_SERVICES]: formerServices });
+        this.registerOutputs({ [CHOICES]: choices, [FORMER_SERVICES]: formerServices });
     }
 
     private generate(name: string, args: GeneratedSecretArgs): pulumi.Output<string> {

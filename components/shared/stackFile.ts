@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import * as pulumi from "@pulumi/pulumi";
 import { findProjectFolder, isRelativePath, isSshFile, resolveLocalPath } from "../../clients/localPath";
-import { isObject } from "../../common/json";
+import { asObject, isObject } from "../../common/json";
 import { formatCommand } from "../../common/commandText";
 import { type Issue, makeIssue } from "../../common/issue";
 import { readRunContext } from "../../common/runContext";
@@ -91,7 +91,8 @@ function anchorFiles(config: unknown, root: string): unknown {
 
 function keepDeployed(config: unknown, state: StackState): unknown {
     if (state.keepsDeployed !== true) return config;
-    const merged = withKeptValues(config, readRunContext().keptValues ?? []);
+    const { kept } = readRunContext();
+    const merged = kept?.cluster === asObject(config)["cluster"] ? withKeptValues(config, kept?.values ?? []) : config;
     return withKeptValues(merged, listKeptValues(merged, state.resources() ?? []));
 }
 

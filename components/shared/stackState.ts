@@ -43,7 +43,7 @@ export function stateOf(scope: Scope | undefined, secrets: GivenSecrets): StackS
         resources: select(readResources),
         revealed: select(revealResources),
         isOutdated: isRunFor("repair"),
-        keepsDeployed: readRunContext().keptValues !== undefined || isRunFor("autoscale"),
+        keepsDeployed: readRunContext().kept !== undefined || isRunFor("autoscale"),
         secret: secrets.text,
     };
 }

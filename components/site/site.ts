@@ -144,7 +144,7 @@ export class Site {
             certificates?.values,
             findLeavingServers(plan, recorded),
             options,
-            site.keptDefaults,
+            site.choices,
             Promise.resolve(this.gate).then(() =>
                 settleFormerServices(plan, readRecorded(findScope(layout.owner)), layout.owner),
             ),

@@ -21,8 +21,8 @@ import { serviceKinds } from "../../site/serviceKinds";
 import type { DeclaredFramework } from "../../site/workloads/needs";
 import { listNeeds, listParts } from "../../site/workloads/workload";
 import { connectMachines } from "../../stack/connections";
-import { planStack, type StackLocation } from "../../stack/location";
-import { readPlacedSite } from "../../stack/placedSite";
+import { requirePlan, type StackLocation } from "../../stack/location";
+import { locateDeployed, readPlacedSite } from "../../stack/placedSite";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { readLeaderStatus } from "../observe/shares/frameworks";
 import { SiteServers } from "../observe/servers";
@@ -194,9 +194,9 @@ export interface ConnectedSite {
     readonly observer: Pick<SiteObserver, "observe" | "closeAgents" | "reopenAgents">;
 }
 
-export async function connectToSite({ stack: name, folder }: StackLocation): Promise<ConnectedSite> {
-    const stack = new PulumiStack(folder, name);
-    const { plan: declared, site } = await readPlacedSite(planStack(name, folder), { stack: name, folder });
+export async function connectToSite(location: StackLocation): Promise<ConnectedSite> {
+    const stack = new PulumiStack(location.folder, location.stack);
+    const { plan: declared, site } = await readPlacedSite(requirePlan(await locateDeployed(location)), location);
     const authorities = declared.certificates && (await stack.readOutputs()).authorities;
     const plan = await connectMachines(
         authorities === undefined ? declared : withAuthorities(declared, authorities),

@@ -13,9 +13,9 @@ import { completeConnections, connectMachines } from "../../stack/connections";
 import { planDeclaredWork } from "../../stack/declaredWork";
 import { ExcerptStack } from "../../stack/excerptStack";
 import type { HeadStart } from "../../stack/headStart";
-import { requireOutline, requirePlan, type StackLocation } from "../../stack/location";
+import { planLocation, requireOutline, requirePlan, type StackLocation } from "../../stack/location";
 import { readMembers } from "../../stack/members";
-import { completeAddresses } from "../../stack/placedSite";
+import { completeAddresses, locateDeployed } from "../../stack/placedSite";
 import type { PulumiStack } from "../../stack/pulumiStack";
 import { locateSite, readRecordedSites } from "../../stack/recordedSite";
 import { listReportedWork } from "../../site/workloads/workload";
@@ -51,12 +51,15 @@ export const locateQueriedSite = (options: SiteOptions): Promise<StackLocation> 
 /**
  * Finds and plans the site. It needs none of the stack's secrets, unless a program declares the site.
  *
+ * @param options `isForSsh`: no server is asked, so the settings in the state do not matter
  * @param query the name that a query is about, or ""; the plan is then an outline. @default - the whole site is checked and planned
  * @throws {UsageError} when there is no such project, stack or site
  */
-export async function openSite(options: SiteOptions, query?: string): Promise<OpenSite> {
-    const location = await locateQueriedSite(options);
-    const state = ExcerptStack.open(location, options);
+export async function openSite(options: SiteOptions & { readonly isForSsh?: true }, query?: string): Promise<OpenSite> {
+    const located = await locateQueriedSite(options);
+    const state = ExcerptStack.open(located, options);
+    const location =
+        options.isForSsh && "plan" in planLocation(located) ? located : await locateDeployed(located, state);
     const planned = query === undefined ? requirePlan(location) : requireOutline(location, mayMeanHost(query));
     const { plan: declared, site } = await completeAddresses(planned, location, state);
     const present = keepMembers(declared, await readMembers(declared, state));

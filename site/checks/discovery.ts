@@ -27,7 +27,7 @@ const fields: Readonly<Record<string, string>> = {
 };
 
 /** Planned settings that the stack file may override. */
-const optional = ["ipsources", "httpon"];
+const optional = ["ipsources", "httpon", "zkdetectiontimeout"];
 
 /** Mesos-DNS ignores the letter case of its settings, and silently drops unknown ones. */
 function checkMesosDns(site: SiteConfig, report: Report): void {

@@ -1,13 +1,14 @@
 /** Ports that the stack file may leave open. Each is chosen once and recorded, so that a new neighbor never moves it. */
 import { createHash } from "node:crypto";
 import type { RecordedResource } from "../../clients/pulumiState";
+import type { Issue } from "../../common/issue";
 import { includesNumber, type NumberRange, parseRange } from "../../common/ranges";
 import { hostUses, poolOf } from "../checks/hostUses";
 import { formatPath } from "../fieldPath";
 import { type HostPort, type HostUse, valueOf } from "../ports";
 import type { SiteConfig } from "../schema";
 import { listNeeds, workloads } from "../workloads/workload";
-import type { KeptDefaults } from "./keptDefaults";
+import type { Choices } from "./choices";
 
 /** Below Marathon's service ports. The next ones lie between those and the ports of Mesos' tasks. */
 const FIRST_CHOICE = [9700, 9999] as const;
@@ -16,8 +17,8 @@ const SECOND_CHOICE = [21_000, 21_999] as const;
 const RECORD = /^port of (.+) on (\S+)=(\d+)$/;
 const toRecord = ({ path, host, port }: HostPort): string => `port of ${path} on ${host}=${port}`;
 
-function readRecord(kept: KeptDefaults): HostPort[] {
-    return kept.toRecord().flatMap((name) => {
+function readRecord(choices: Choices): HostPort[] {
+    return choices.toRecord().flatMap((name) => {
         const [, path, host = "", port] = RECORD.exec(name) ?? [];
         return path === undefined ? [] : { path, host, port: Number(port) };
     });
@@ -52,12 +53,12 @@ function* listCandidates(path: string): Generator<number> {
 }
 
 /**
- * @param kept its ports are replaced by the chosen ones
+ * @param choices its ports are replaced by the chosen ones
  * @returns with `chosenPorts`, if it leaves any port open
  */
-export function choosePorts(site: SiteConfig, kept: KeptDefaults, resources: readonly RecordedResource[]): SiteConfig {
-    const recorded = readRecord(kept);
-    for (const port of recorded) kept.set(toRecord(port), false);
+export function choosePorts(site: SiteConfig, choices: Choices, resources: readonly RecordedResource[]): SiteConfig {
+    const recorded = readRecord(choices);
+    for (const port of recorded) choices.set(toRecord(port), false);
     const declared = { ...site, chosenPorts: undefined };
     const open = listOpenPorts(declared);
     if (open.length === 0) return site;
@@ -78,6 +79,17 @@ export function choosePorts(site: SiteConfig, kept: KeptDefaults, resources: rea
         const earlier = recorded.filter((one) => one.path === path).map(({ port }) => port);
         chosen.push({ path, host, port: [...earlier, preferred, ...listCandidates(path)].find(isFree) ?? preferred });
     }
-    for (const port of chosen) kept.set(toRecord(port), true);
+    for (const port of chosen) choices.set(toRecord(port), true);
     return { ...site, chosenPorts: Object.fromEntries(chosen.map(({ path, port }) => [path, port])) };
+}
+
+/** The site with all that the planner chooses for it. */
+export function choose(
+    site: SiteConfig,
+    choices: Choices,
+    resources: readonly RecordedResource[] = [],
+    warnings: Issue[] = [],
+): SiteConfig {
+    const chosen = workloads.list().reduce((one, workload) => workload.choose?.(one, choices, warnings) ?? one, site);
+    return choosePorts(chosen, choices, resources);
 }

@@ -4,11 +4,11 @@ import { distributionOf, mesosInstall } from "../plan/distribution";
 import type { Host } from "../plan/hosts";
 import type { HostSpec, SitePlan } from "../plan/types";
 import type { SiteConfig } from "../schema";
-import type { KeptDefaults } from "./keptDefaults";
+import type { Choices } from "./choices";
 import type { ReadResources } from "./state";
 
-/** In the record of kept defaults: an earlier version has installed one of them on this host without the repository. */
-export const ownSourceName = (host: string): string => `hosts.${host}.repository`;
+/** In the record of choices: version 1.2 or older has installed one of them on this host without the repository. */
+const ownSourceName = (host: string): string => `hosts.${host}.repository`;
 
 /** Such a host has a source of its own, and apt refuses a second entry for one repository with another key. */
 function isDeployedWithout(
@@ -30,15 +30,17 @@ export function addRepositories(
     site: SiteConfig,
     hosts: ReadonlyMap<string, Host>,
     readResources: ReadResources,
-    kept: KeptDefaults,
+    choices: Choices,
 ): SitePlan {
     const addRepository = (spec: HostSpec, name = ""): HostSpec => {
         const hasMaster = plan.masters.members.some(({ host }) => host === spec.host);
         if (hasMaster || !spec.packages.some((one) => one.name === name)) return spec;
         const { files, repositoryKey } = mesosInstall(distributionOf(site, hosts.get(spec.host)));
         const paths = Object.keys(files);
+        const line = ownSourceName(spec.host);
         const hasOwnSource =
-            isDeployedWithout(spec, name, paths, readResources) && kept.keeps(ownSourceName(spec.host));
+            (!choices.areRecorded || choices.has(line)) && isDeployedWithout(spec, name, paths, readResources);
+        if (hasOwnSource) choices.set(line, true);
         if (hasOwnSource || paths.every((path) => path in spec.files)) return spec;
         const shared = Object.entries(files).map(([path, file]) => [path, { ...file, isShared: true }] as const);
         return { ...spec, repositoryKey, files: { ...spec.files, ...Object.fromEntries(shared) } };

@@ -90,7 +90,10 @@ export function hasUnknownBinDir(distribution: Distribution): boolean {
     return distribution.kind !== "apt" || (distribution.package ?? "aventer-mesos") !== "aventer-mesos";
 }
 
-/** The program that a unit starts, and the one to start if that is missing; empty if there is no doubt. */
+/**
+ * The program that a unit starts, and the one to start if that is missing; empty if there is no doubt. `sbin` comes second, because
+ * Apache Mesos may have left its programs there.
+ */
 export function mesosProgram(
     site: SiteConfig,
     distribution: Distribution,
@@ -98,7 +101,7 @@ export function mesosProgram(
 ): { readonly program: string; readonly fallback: string } {
     const program = `${mesosInstall(distribution).binDir}/${name}`;
     return distribution === site.distribution && hasUnknownBinDir(distribution)
-        ? { program: `${prefixOf(distribution)}/sbin/${name}`, fallback: program }
+        ? { program, fallback: `${prefixOf(distribution)}/sbin/${name}` }
         : { program, fallback: "" };
 }
 

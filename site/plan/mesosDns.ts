@@ -30,6 +30,16 @@ const systemUser = "mesos-dns";
 export const findMesosDnsSetting = (settings: Readonly<Record<string, unknown>>, name: string): unknown =>
     Object.entries(settings).find(([key]) => key.toLowerCase() === name.toLowerCase())?.[1];
 
+/** By itself, Mesos-DNS exits after 30 s without a leader in ZooKeeper; 0 tells it not to. */
+export const ZK_DETECTION = { name: "zkDetectionTimeout", ownSec: 30 } as const;
+
+/** Its own value is left out, so that writing it down restarts nothing. */
+function withZkDetection(settings: Readonly<Record<string, unknown>>): Record<string, unknown> {
+    const { name, ownSec } = ZK_DETECTION;
+    if (findMesosDnsSetting(settings, name) === undefined) return { ...settings, [name]: 0 };
+    return Object.fromEntries(Object.entries(settings).filter(([key, value]) => key !== name || value !== ownSec));
+}
+
 /** The content of its config.json. */
 export function mesosDnsSettings(
     { domain, port, ttlSec, pollSec, mesosDns }: DiscoveryConfig,
@@ -39,7 +49,7 @@ export function mesosDnsSettings(
         // Right for container networks, wrong for bridges. No order suits both.
         IPSources: ["netinfo", "mesos", "host"],
         httpon: false,
-        ...mesosDns?.settings,
+        ...(mesosDns && withZkDetection(mesosDns.settings)),
         // Anybody may read the leader's node. The list of masters is used until ZooKeeper has answered.
         zk: zookeeperUrl(servers, site.masters.zkPath),
         masters: masters.map((master) => `${master.address}:${master.port}`),

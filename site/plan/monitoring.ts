@@ -302,7 +302,7 @@ function planPrometheus(
     nodes: readonly Host[],
 ): HostSpec[] {
     const { site, hosts } = context;
-    const { port, exporterPort, keepDays, maxDiskPercent = 100, healthTimeoutSec } = config;
+    const { port, exporterPort, keepDays, maxDiskPercent, healthTimeoutSec } = config;
     const members = resolveMembers(config.hosts, hosts);
     const jobs = planExporterJobs(site, plan);
     const dueRunsFile = jobs["metronome"] && `/var/lib/${stateDirectory}/due-runs.json`;

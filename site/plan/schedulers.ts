@@ -11,6 +11,7 @@ import { enabledUnit, environmentFile, type Flags, managedDirectory, managedFile
 import { type Host, resolveHosts, resolveMembers, sampleAgentNames } from "./hosts";
 import { addressLauncher, launcherPath, maskingLauncher } from "./launchers";
 import { makeHostSpec } from "./makeHostSpec";
+import { withMarathonDefaults } from "./marathonDefaults";
 import { tlsEnvironment, tlsFiles } from "./mesosTls";
 import { tlsPaths } from "./paths";
 import { principalSecret } from "./principals";
@@ -162,7 +163,7 @@ export function metronomeSettings(config: MetronomeConfig, { site, address, serv
 
 function instanceSettings(kind: Kind, instance: InstanceContext): Flags {
     const { marathon, metronome } = instance.site;
-    if (kind === "marathon") return marathon ? marathonSettings(marathon, instance) : {};
+    if (kind === "marathon") return marathon ? marathonSettings(withMarathonDefaults(marathon), instance) : {};
     return metronome ? metronomeSettings(metronome, instance) : {};
 }
 

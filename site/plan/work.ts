@@ -23,6 +23,7 @@ import { agentCapacities } from "./capacities";
 import { DockerUsers } from "./dockerUsers";
 import { type ImageUser, listPulledImages, type PulledImage } from "./images";
 import { planWindows, type WindowPlan } from "./maintenance";
+import { DEFAULT_CRASH_LOOP_SEC, listFeatures } from "./marathonDefaults";
 import { omitIdleMisfits } from "./rehearsal";
 import { planReservations, type ReservationPlan, scalarAmounts } from "./reservations";
 import { schedulerRole, schedulerServer } from "./schedulers";
@@ -147,7 +148,7 @@ const enforcedGroups = (groups: Groups): string[] =>
 function declaredFlags(site: SiteConfig): Partial<Pick<MarathonConfig, "role" | "features" | "defaultNetworkName">> {
     const { marathon } = site;
     if (marathon?.members === undefined) return marathon ?? {};
-    return { ...marathon, role: schedulerRole(site, marathon), features: marathon.features ?? [] };
+    return { ...marathon, role: schedulerRole(site, marathon), features: listFeatures(marathon) };
 }
 
 function listImageUsers(site: SiteConfig, items: readonly CheckedItem[], jobs: readonly CheckedJobItem[]): ImageUser[] {
@@ -188,7 +189,7 @@ function marathonServer(site: SiteConfig, plan: SitePlan, groups: Groups): WorkP
         enforcedGroups: enforced.length === 0 ? undefined : enforced,
         timeoutSec: marathon.timeoutSec,
         onFailure: marathon.onFailure ?? "rollBack",
-        crashLoopSec: marathon.crashLoopSec,
+        crashLoopSec: marathon.crashLoopSec ?? (marathon.onFailure === "keep" ? undefined : DEFAULT_CRASH_LOOP_SEC),
     };
 }
 

@@ -9,7 +9,7 @@ const installFields = {
         "Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`.",
     ).optional(),
     binDir: absolutePath(
-        "Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. See [changed defaults](upgrading.md#changed-defaults) for other builds of clusterd.",
+        "Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`.",
     ).optional(),
     flavour: z
         .enum(["apache", "clusterd"])

@@ -87,9 +87,9 @@ export const monitoringSchema = z
             .int()
             .min(1)
             .max(100)
-            .optional()
+            .default(50)
             .describe(
-                "Share of their file system that the metrics may take. Beyond it, the oldest are deleted before `keepDays`. Default: 50; a site that was deployed without this limit keeps 100.",
+                "Share of their file system that the metrics may take. Beyond it, the oldest are deleted before `keepDays`.",
             ),
         alertmanagers: z
             .array(

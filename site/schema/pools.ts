@@ -207,7 +207,7 @@ export const poolSchema = z
             .union([z.literal(false), rotationSchema])
             .optional()
             .describe(
-                "Rotation of each task's stdout and stderr, which count against its `disk`. `false` keeps all output. Default: `{maxMiB: 2, files: 4}`, unless `flags` has a `container_logger`; see also [changed defaults](upgrading.md#changed-defaults).",
+                "Rotation of each task's stdout and stderr, which count against its `disk`. `false` keeps all output. Default: `{maxMiB: 2, files: 4}`, unless `flags` has a `container_logger`.",
             ),
         imageDiskHeadroom: z
             .number()
@@ -215,7 +215,7 @@ export const poolSchema = z
             .max(1)
             .optional()
             .describe(
-                "Share of the disk that should stay free, from 0 to 1. With less, pulled images that no container uses are removed; 0 keeps them all. Default: 0.2; see also [changed defaults](upgrading.md#changed-defaults).",
+                "Share of the disk that should stay free, from 0 to 1. With less, pulled images that no container uses are removed; 0 keeps them all. Default: 0.2.",
             ),
         testTasks: booleanField(
             "After changing an agent, run a short task with each containerizer, and stop the rollout if it fails.",

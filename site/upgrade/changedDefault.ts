@@ -32,6 +32,8 @@ export interface Upgrade {
 /** Judges by what is deployed, whichever version did that. It may return fields that are declared: these are dropped. */
 export type Finder = (upgrade: Upgrade) => readonly ChangedDefault[];
 
+export const isHarmful = ({ harm }: ChangedDefault): boolean => harm !== undefined;
+
 /** Both YAML and TypeScript read it. */
 function formatValue(value: Json): string {
     if (Array.isArray(value)) return `[${value.map(formatValue).join(", ")}]`;
@@ -45,12 +47,20 @@ const formatLine = (key: string, value: Json): string =>
 
 const INDENT = " ".repeat("    fix:     ".length);
 
-/** The `fix` of an issue that offers both choices. */
-export const formatChoices = (keepLine: string, safeLine: string): string =>
-    `add one of these lines\n${INDENT}to keep it:    ${keepLine}\n${INDENT}to change it:  ${safeLine}`;
+/** The `fix` of an issue that offers both choices. @param section in which the line belongs. @default - the issue's path says it */
+export const formatChoices = (keepLine: string, safeLine: string, section = ""): string =>
+    [
+        `add one of these lines${section === "" ? "" : ` under ${section}`}`,
+        `to keep it:    ${keepLine}`,
+        `to change it:  ${safeLine}`,
+    ].join(`\n${INDENT}`);
 
 const listChoices = ({ path, keep, safe }: ChangedDefault): string =>
-    formatChoices(formatLine(path.at(-1) ?? "", keep), formatLine(path.at(-1) ?? "", safe));
+    formatChoices(
+        formatLine(path.at(-1) ?? "", keep),
+        formatLine(path.at(-1) ?? "", safe),
+        formatPath(path.slice(0, -1)),
+    );
 
 const describeDeployed = ({ keep, risk }: ChangedDefault): string =>
     `is not set, and is deployed as ${formatValue(keep)}${risk === undefined ? "" : `, so ${risk}`}`;

@@ -1,6 +1,10 @@
 /** Whoever changes a default adds a finder here, or to the workload. */
 import type { Finder } from "./changedDefault";
+import { findMesosDefaults } from "./mesos";
+import { findServerDefaults } from "./servers";
 
 export const finders: readonly Finder[] = [
     // One for each file of this folder.
+    findMesosDefaults,
+    findServerDefaults,
 ];

@@ -2,10 +2,10 @@
 import type { RecordedResource } from "../../clients/pulumiState";
 import { isObject } from "../../common/json";
 import { expandHosts } from "../plan/hosts";
-import type { SiteDeclaration } from "../schema";
+import type { SiteConfig, SiteDeclaration } from "../schema";
 import { parseSite } from "../validate";
 import { workloads } from "../workloads/workload";
-import type { ChangedDefault, Upgrade } from "./changedDefault";
+import { type ChangedDefault, isHarmful, type Upgrade } from "./changedDefault";
 import { finders } from "./finders";
 
 function isSilent(declared: unknown, [key, ...rest]: readonly string[]): boolean {
@@ -19,8 +19,15 @@ function withValue(declared: unknown, [key, ...rest]: readonly string[], value: 
     return { ...section, [key]: withValue(section[key], rest, value) };
 }
 
-export function findChangedDefaults(upgrade: Upgrade): ChangedDefault[] {
-    if (upgrade.resources.length === 0) return [];
+/** @param config the declaration as written, of which `site` is the completed form */
+export function findChangedDefaults(
+    site: SiteConfig,
+    config: unknown,
+    hosts: Upgrade["hosts"],
+    resources: readonly RecordedResource[],
+): ChangedDefault[] {
+    if (resources.length === 0) return [];
+    const upgrade = { site, declared: config as SiteDeclaration, hosts, resources };
     return [...finders, ...workloads.list().flatMap((workload) => workload.findChangedDefaults ?? [])]
         .flatMap((find) => find(upgrade))
         .filter(({ path }) => isSilent(upgrade.declared, path));
@@ -41,12 +48,11 @@ export const withKeptValues = (config: unknown, changes: readonly Pick<ChangedDe
 export function listKeptValues(
     config: unknown,
     resources: readonly RecordedResource[],
-    isKept = ({ harm }: ChangedDefault): boolean => harm !== undefined,
+    isKept = isHarmful,
 ): ChangedDefault[] {
     const site = resources.length === 0 ? undefined : parseSite(config);
     if (site === undefined) return [];
-    const upgrade = { site, declared: config as SiteDeclaration, hosts: expandHosts(site).hosts, resources };
-    const changes = findChangedDefaults(upgrade).filter(isKept);
+    const changes = findChangedDefaults(site, config, expandHosts(site).hosts, resources).filter(isKept);
     // One default may depend on another. Each round leaves fewer fields out.
     return changes.length === 0
         ? []

@@ -5,7 +5,7 @@ import type { Issue } from "../../common/issue";
 import { Registry } from "../../common/registry";
 import type { DeclaredWork, DefinitionReport } from "../checks/definitions/work";
 import type { Check } from "../checks/report";
-import type { KeptDefaults } from "../deployed/keptDefaults";
+import type { Choices } from "../deployed/choices";
 import type { Alert } from "../plan/alerts";
 import type { PlanContext } from "../plan/context";
 import type { Endpoint, HostSpec, PoolPlan, SchedulerPlan, SitePlan, WorkloadsPlan } from "../plan/types";
@@ -68,15 +68,8 @@ export interface Workload extends WorkloadFields {
     readonly folders?: WorkFolders;
     /** Fills in what follows from it elsewhere in the site, such as the rights of principals. It precedes the checks. */
     readonly complete?: (site: SiteConfig, declared: SiteDeclaration) => SiteConfig;
-    /** Sets the fields whose default differs between versions. It follows the checks, and must not add faults. */
-    readonly chooseDefaults?: (
-        site: SiteConfig,
-        kept: KeptDefaults,
-        warnings: Issue[],
-        resources: readonly RecordedResource[],
-    ) => SiteConfig;
-    /** The names of its earlier defaults whose values are deployed, in a state without a record of them. */
-    readonly inferDefaults?: (resources: readonly RecordedResource[]) => readonly string[];
+    /** Fills in what the state must remember, such as users. It follows the checks, and must not add faults. */
+    readonly choose?: (site: SiteConfig, choices: Choices, warnings: Issue[]) => SiteConfig;
     /** Its fields whose defaults differ from what is deployed. */
     readonly findChangedDefaults?: Finder;
     /** Those of its services in a state, if the site may choose them. */

@@ -2,7 +2,6 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ResizeEngine } from "../../operations/autoscale/engine";
-import { findDefaultsRecord } from "../../site/deployed/keptDefaults";
 import { createDeployment } from "../../stack/deploy/deployment";
 import { startPrepared } from "../../stack/engine/start";
 import { PulumiStack } from "../../stack/pulumiStack";
@@ -28,18 +27,8 @@ describe("a field whose default has changed", () => {
         return /FETCH_TIMEOUT=(\w+)/.exec(stack.readFile("bm1", "/etc/mesos/master.env"))?.[1];
     }
 
-    test("returns to today's default on a new site", () => {
+    test("returns to its default when its line is removed", () => {
         expect([deploy(300), deploy()]).toEqual(["5mins", "1mins"]);
-    });
-
-    test("returns to the earlier default on a site whose state had no record", async () => {
-        deploy(300);
-        const commands = openStack(stack);
-        const { text = "" } = (await commands.exportState()) ?? {};
-        await commands.rewriteState(text.replace('"keptDefaults": []', ""));
-        expect([deploy(), deploy(60), deploy()]).toEqual(["5mins", "1mins", "5mins"]);
-        const { resources = [] } = (await commands.exportState()) ?? {};
-        expect(findDefaultsRecord(resources)).toEqual(["masters.registryFetchTimeoutSec"]);
     });
 });
 

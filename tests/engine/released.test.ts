@@ -1,250 +1,187 @@
 /**
- * What released versions have written still opens: `tests/released/COMMIT/lab` holds the lab's stack file, its exported state and a
- * backup, as the version of that commit left them. The lab itself, with its keys, is gone.
+ * What released versions have written still opens: each folder `tests/released/COMMIT/NAME` holds a site's declaration and its exported
+ * state, as the version of that commit left them, and most hold a backup. The sites themselves, with their keys, are gone.
  */
-import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { decryptWith } from "../../clients/age";
+import { parseExport } from "../../clients/pulumiState";
 import { readNodes } from "../../operations/rescue/archive";
 import { version } from "../../package.json";
-import { countRuns } from "../support/searches";
+import { nameOf } from "../../provider/urn";
+import { listDeployedServices } from "../../site/upgrade/deployed";
+import { addArguments, addLines, readChoices } from "../support/keepingLines";
 import { Stack } from "./stack";
 
 interface Preview {
-    readonly steps: readonly { readonly op: string; readonly urn: string; readonly detailedDiff?: object | null }[];
+    readonly steps: readonly { readonly op: string; readonly urn: string }[];
+    readonly diagnostics?: readonly { readonly message: string }[];
 }
 
 const RELEASED = join(__dirname, "..", "released");
 
-const MASTERS = ["bm1", "bm2", "bm3"];
-/** The exporter may read the roles, and Work Queue may run tasks as the campaigns' users. */
-const masterUpdates = MASTERS.map((host) => `update master-${host} files["/etc/mesos/acls.json"].content`);
+const CLOUD_PROJECT = { recorded: "ecddc106840048549f059e399e10cbcb", fake: "0123" };
 
-/** Metronome's second port. No service restarts for it. */
-const firewallUpdates = ["bm2", "bm3"].map(
-    (host) => `update firewall-${host} files["/etc/pulumi-mesos/firewall.nft"].content`,
-);
+class ReleasedSite {
+    public readonly files: string;
+    public readonly stack: Stack;
+    public readonly name: string;
+    /** As JavaScript. @default - the stack file declares the site */
+    private readonly program?: string;
 
-/** `up` copies the workloads' programs in place of their packages. */
-const copies = ["agent-bm6", "analysis-bm1", "analysis-bm2"].map((name) => `update ${name} (copy)`);
-const isCopy = (path: string): boolean =>
-    /^(artifacts\[|packages\[|files\["\/usr\/(bin\/mesos-|lib\/mesos-|local\/lib\/pulumi-mesos\/mesos-)|units\[.*\.restartOn\[)/.test(
-        path,
-    );
-
-/** Campaigns get a token, Work Queue's library, the hosts' names, a guard against running on moved data, and a resource for that data. */
-const campaignUpdates = (host: string): string[] => ["create campaign-production-pilot-token", ...managerUpdates(host)];
-const managerUpdates = (host: string): string[] => [
-    ...masterUpdates,
-    "create data",
-    "create data-productions.pilot",
-    `update production-pilot-${host} (manager)`,
-    "update workQueue-bm1 (framework)",
-];
-const isCampaignFile = (path: string): boolean =>
-    /^files\["\/etc\/(mesos-campaign\/[\w-]+\.(hosts|identity|json|token)|systemd\/system\/mesos-campaign-[\w-]+\.service)"/.test(
-        path,
-    );
-
-/** Agents get curl, and a setting for their next start. None restarts for that. */
-const RECONNECT = 'files["/etc/systemd/system/mesos-agent.service.d/reconnect.conf"]';
-const agentUpdates = (...hosts: string[]): string[] => hosts.map((host) => `update agent-${host} (next start)`);
-
-/** Load balancers drain before they stop, name servers save their table, and there are new alerts and targets. */
-const balancerUpdate = (host: string): string =>
-    `update balancer-${host} directories["/etc/systemd/system/haproxy.service.d"] files["/etc/pulumi-mesos/balance.json"].content files["/etc/systemd/system/haproxy.service.d/drain.conf"] files["/usr/local/lib/pulumi-mesos/balance.js"].content`;
-const frontendUpdates = [
-    balancerUpdate("bm1"),
-    'update monitor-bm3 files["/etc/prometheus/prometheus.yml"].content files["/etc/prometheus/pulumi-mesos.rules.yml"].content files["/etc/pulumi-mesos/exporter.json"].content files["/etc/systemd/system/pulumi-mesos-exporter.service"].content files["/usr/local/lib/pulumi-mesos/exporter.js"].content',
-    'update names-bm2 directories["/var/lib/pulumi-mesos-names"] files["/etc/pulumi-mesos/names.json"].content files["/usr/local/lib/pulumi-mesos/names.js"].content',
-];
-
-/** The backups' programs get new modules, and the unit for data waits for its mounts. No service restarts. */
-const isBackupFile = (path: string): boolean =>
-    /^files\["\/(usr\/local\/lib\/pulumi-mesos\/(data-)?backup\/|etc\/systemd\/system\/mesos-data-backup-notes\.service)/.test(
-        path,
-    );
-const backupUpdates = [...MASTERS.map((host) => `backup-${host}`), "data-backup-bm4"].map(
-    (name) => `update ${name} (backup)`,
-);
-
-/** Services wait for their mounts, and remove the leftovers of a crash, from their next start on. None restarts for that. */
-const isStartDropIn = (path: string): boolean =>
-    /^files\[".*(\.service\.d\/(mounts|leftovers)\.conf|\/mesos_leftovers\.py)"\](\.content)?$/.test(path);
-
-/** Agents get a folder for the workers' cache. None restarts for that. */
-const isWorkerCache = (path: string): boolean =>
-    /^(directories\["\/var\/cache\/mesos-workers"|files\["\/etc\/tmpfiles\.d\/mesos-workers\.conf")]$/.test(path);
-
-/** The framework learns of that folder, and of the campaigns' hosts. */
-const isFrameworkFile = (path: string): boolean =>
-    /^files\["\/etc\/mesos-workqueue\/(config|managers)\.json"/.test(path);
-
-/** Agents lose the masters' secrets, and restart in place for that. */
-const isAgentLogin = (path: string): boolean =>
-    /^files\["\/etc\/mesos\/(agent-http-credentials\.json|agent-zk)"]/.test(path);
-
-/** Pages link to each other. */
-const LINKS = 'files["/etc/pulumi-mesos/pages.json"]';
-
-function summarize(all: readonly string[]): readonly string[] {
-    const paths = all.filter(
-        (path) =>
-            ![RECONNECT, LINKS, "driver"].includes(path) &&
-            !isStartDropIn(path) &&
-            !isWorkerCache(path) &&
-            !isAgentLogin(path),
-    );
-    if (all.includes(RECONNECT) && /^packages\[\d]$/.test(paths.join())) return ["(next start)"];
-    if (paths.length > 0 && paths.every(isBackupFile)) return ["(backup)"];
-    if (paths.some(isCampaignFile) && paths.every((path) => isCampaignFile(path) || isCopy(path))) return ["(manager)"];
-    if (paths.some(isFrameworkFile) && paths.every((path) => isFrameworkFile(path) || isCopy(path)))
-        return ["(framework)"];
-    return paths.length > 0 && paths.every(isCopy) ? ["(copy)"] : paths;
-}
-
-/** `changes` are all that an update to today's version makes, besides new versions of our own programs, these drop-ins, the cache, the agents' logins and the links. */
-const releases = [
-    {
-        commit: "09ab702",
-        project: "pulumi-mesos",
-        zookeeperNodes: 13,
-        changes: ["create zookeeper", ...agentUpdates("bm4", "bm5", "bm6")],
-    },
-    {
-        commit: "52f782f",
-        project: "site",
-        zookeeperNodes: 50,
-        changes: [
-            ...firewallUpdates,
-            ...frontendUpdates,
-            ...copies,
-            ...campaignUpdates("bm3"),
-            "create data-analysis.alice",
-            "update workQueue-bm2 (framework)",
-            ...agentUpdates("bm4", "bm5"),
-        ].sort(),
-    },
-    {
-        commit: "a66aec9",
-        project: "pulumi-mesos",
-        zookeeperNodes: 46,
-        backups: "lab-work/backups",
-        changes: [...agentUpdates("bm4", "bm5", "bm6"), balancerUpdate("bm3"), ...campaignUpdates("bm6")].sort(),
-    },
-    {
-        commit: "d138a8f",
-        project: "pulumi-mesos",
-        zookeeperNodes: 50,
-        backups: "lab-work/backups",
-        changes: [balancerUpdate("bm3"), ...campaignUpdates("bm6")].sort(),
-    },
-    {
-        commit: "c5ccdbd",
-        project: "pulumi-mesos",
-        zookeeperNodes: 44,
-        backups: "lab-work/backups",
-        changes: [...campaignUpdates("bm6"), ...backupUpdates].sort(),
-    },
-    {
-        commit: "6d63fc8",
-        project: "pulumi-mesos",
-        zookeeperNodes: 46,
-        backups: "lab-work/backups",
-        changes: ["update data-backup-bm4 (backup)", ...managerUpdates("bm6")].sort(),
-    },
-];
-
-const isProgramUpdate = (paths: readonly string[]): boolean =>
-    paths.length > 0 &&
-    paths.every(
-        (path) =>
-            path === LINKS ||
-            path === "driver" ||
-            isStartDropIn(path) ||
-            isWorkerCache(path) ||
-            isAgentLogin(path) ||
-            /^files\["\/usr\/(local\/lib\/pulumi-mesos|lib\/mesos-\w+)\/.+\.(js|py)"\]\.content$/.test(path),
-    );
-
-/** The package's program keeps the URNs of all versions, so the usual run compares the component's with those of one. */
-const latest = releases.slice(-countRuns(1)).map(({ commit }) => commit);
-
-describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes, backups = "backups", changes }) => {
-    const files = join(RELEASED, commit, "lab");
-    let stack: Stack;
-
-    beforeAll(() => {
-        stack = new Stack({}, { passphrase: readFileSync(join(files, "passphrase"), "utf8").trim() });
-        cpSync(files, stack.dir, { recursive: true });
-        const projectFile = join(stack.dir, "Pulumi.yaml");
-        writeFileSync(projectFile, readFileSync(projectFile, "utf8").replace(/^name: .*/m, `name: ${project}`));
-        const { deployment } = JSON.parse(readFileSync(join(files, "stack-export.json"), "utf8")) as {
-            deployment: object;
-        };
-        const stacks = join(stack.dir, "state", ".pulumi", "stacks", project);
+    public constructor(folder: string) {
+        this.files = join(RELEASED, folder);
+        const read = (name: string): string => readFileSync(join(this.files, name), "utf8");
+        const text = read("stack-export.json").replaceAll(CLOUD_PROJECT.recorded, CLOUD_PROJECT.fake);
+        const resources = parseExport(text);
+        const [, name = "", project = ""] = /^urn:pulumi:(.+?)::(.+?)::/.exec(resources[0]?.urn ?? "") ?? [];
+        this.name = name;
+        this.stack = new Stack({}, { passphrase: read("passphrase").trim() });
+        const { dir, hosts } = this.stack;
+        const projectFile = join(dir, "Pulumi.yaml");
+        const projectText = readFileSync(projectFile, "utf8").replace(/^name: .*/m, `name: ${project}`);
+        cpSync(this.files, dir, { recursive: true });
+        writeFileSync(projectFile, projectText);
+        if (existsSync(join(this.files, "index.ts"))) {
+            this.program = read("index.ts")
+                .replace(/import (\{[^}]*\}) from "pulumi-mesos"/, "const $1 = mesos")
+                .replaceAll("export const ", "exports.");
+            this.stack.useProgram(this.program);
+        }
+        // The OpenStack plugin needs the entry, although a preview never asks the cloud.
+        const clouds = { "lab-one": { auth: { auth_url: this.stack.env()["OS_AUTH_URL"] } } };
+        writeFileSync(join(dir, "clouds.yaml"), JSON.stringify({ clouds }));
+        const stacks = join(dir, "state", ".pulumi", "stacks", project);
         mkdirSync(stacks, { recursive: true });
-        const checkpoint = { stack: `organization/${project}/lab`, latest: deployment };
-        writeFileSync(join(stacks, "lab.json"), JSON.stringify({ version: 3, checkpoint }));
+        const { deployment } = JSON.parse(text) as { deployment: object };
+        const checkpoint = { stack: `organization/${project}/${name}`, latest: deployment };
+        writeFileSync(join(stacks, `${name}.json`), JSON.stringify({ version: 3, checkpoint }));
         // A preview refuses to restart masters that have lost their registry.
         const directories = { "/var/lib/mesos/master": { mode: "0755", owner: "root", group: "root" } };
-        for (const host of MASTERS)
+        for (const { host } of listDeployedServices(resources, "mesosMaster"))
             writeFileSync(
-                join(stack.hosts, `${host}.json`),
+                join(hosts, `${host as string}.json`),
                 JSON.stringify({ files: {}, directories, units: {}, packages: [], users: [] }),
             );
-    });
-    afterAll(() => stack.remove());
-
-    function listChanges(): string[] {
-        const { ok, text } = stack.pulumi("preview", "--stack", "lab", "--json");
-        expect({ ok, text }).toMatchObject({ ok: true });
-        expect(text.includes("warning USER_NOBODY")).toBe(["09ab702", "52f782f"].includes(commit));
-        expect(text.includes("warning DEFAULT_KEPT at pools.build.taskOutput")).toBe(
-            ["09ab702", "52f782f", "a66aec9"].includes(commit),
-        );
-        expect(text).toMatch(/bm4: restarts mesos-agent\.service in place, tasks keep running/);
-        expect(text).not.toMatch(/bm[456]: drains/);
-        expect(text.includes("DEFAULT_KEPT at workloads.productions.pilot.ownWorkers")).toBe(commit !== "09ab702");
-        expect(text).not.toMatch(/restarts zookeeper|restarts [^"]*(mounts|leftovers)\./);
-        const { steps } = JSON.parse(text.slice(0, text.lastIndexOf("}") + 1)) as Preview;
-        return steps
-            .filter(
-                ({ op, detailedDiff }) =>
-                    op !== "same" && !(op === "update" && isProgramUpdate(Object.keys(detailedDiff ?? {}))),
-            )
-            .map(({ op, urn, detailedDiff }) =>
-                [op, urn.split("::").at(-1), ...summarize(Object.keys(detailedDiff ?? {}))].join(" "),
-            )
-            .sort();
     }
 
-    test("its state is what today's program declares, except for the known changes", () => {
-        expect(listChanges()).toEqual(changes);
-    });
+    public preview() {
+        const { ok, text } = this.stack.pulumi("preview", "--stack", this.name, "--json");
+        const { steps, diagnostics = [] } = JSON.parse(text.slice(0, text.lastIndexOf("\n}") + 2)) as Preview;
+        return {
+            ok,
+            text: diagnostics.map(({ message }) => message).join("\n"),
+            changes: steps.filter(({ op }) => op !== "same").map(({ op, urn }) => `${op} ${nameOf(urn)}`),
+        };
+    }
 
-    if (latest.includes(commit))
-        test("a program with `new MesosSite()` keeps every URN, and only adds the site's component", () => {
-            stack.useProgram("new mesos.MesosSite();");
-            expect(listChanges()).toEqual(["create site", ...changes].sort());
+    /** Adds the keeping lines that a first preview asks for. */
+    public previewAsDeployed(): ReturnType<ReleasedSite["preview"]> {
+        const first = this.preview();
+        const choices = readChoices(first.text);
+        if (choices.length === 0) return first;
+        expect(first.changes).toEqual([]);
+        const file = join(this.stack.dir, `Pulumi.${this.name}.yaml`);
+        if (this.program !== undefined) this.stack.useProgram(addArguments(this.program, choices));
+        else writeFileSync(file, addLines(readFileSync(file, "utf8"), choices));
+        return this.preview();
+    }
+
+    /** A verb that reads the backups. */
+    public run(verb: string, ...args: string[]) {
+        // The hosts are gone.
+        mkdirSync(this.stack.tools, { recursive: true });
+        writeFileSync(join(this.stack.tools, "ssh"), "#!/bin/sh\necho 'Permission denied' >&2\nexit 255\n", {
+            mode: 0o755,
         });
+        const identity = join(this.stack.dir, "private.key");
+        writeFileSync(identity, readFileSync(join(this.files, "age.key")), { mode: 0o600 });
+        return this.stack.tool(verb, ...args, "-s", this.name, "-i", identity, "--accept-old");
+    }
+}
 
-    test("its backup opens with its key", () => {
-        const identity = join(stack.dir, "private.key");
-        writeFileSync(identity, readFileSync(join(files, "age.key")), { mode: 0o600 });
-        const options = ["-s", "lab", "-i", identity, "--accept-old"];
-        const { status, stdout, stderr } = stack.tool("rescue", "inspect", ...options);
+const folders = readdirSync(RELEASED).flatMap((commit) =>
+    readdirSync(join(RELEASED, commit))
+        .map((name) => `${commit}/${name}`)
+        .filter((folder) => existsSync(join(RELEASED, folder, "stack-export.json"))),
+);
+
+describe.each(folders)("%s", (folder) => {
+    let site: ReleasedSite;
+    beforeAll(() => void (site = new ReleasedSite(folder)));
+    afterAll(() => site.stack.remove());
+
+    test("with the keeping lines, nothing is replaced, deleted or drained, and no task ends", () => {
+        const { ok, text, changes } = site.previewAsDeployed();
+        expect(ok ? "" : text).toBe("");
+        expect(changes.filter((change) => !/^(create|update|read) /.test(change))).toEqual([]);
+        expect(text).not.toMatch(/: drains/);
+        // Our own apps restart for a new version of their program, which the digest names.
+        expect(text).not.toMatch(/: restarts \d+ tasks?: (?!env\.\w+_SHA256$)/m);
+    });
+});
+
+test("a program with `new MesosSite()` keeps every URN of the stack file, and only adds the site's component", () => {
+    const site = new ReleasedSite("c46d03b/init");
+    try {
+        const { changes } = site.previewAsDeployed();
+        site.stack.useProgram("new mesos.MesosSite();");
+        expect(site.preview().changes.sort()).toEqual(["create site", ...changes].sort());
+    } finally {
+        site.stack.remove();
+    }
+});
+
+describe.each([
+    ["09ab702", "backups", 13],
+    ["52f782f", "backups", 50],
+    ["a66aec9", "lab-work/backups", 46],
+    ["d138a8f", "lab-work/backups", 50],
+    ["c5ccdbd", "lab-work/backups", 44],
+    ["6d63fc8", "lab-work/backups", 46],
+    ["c46d03b", "lab-work/backups", 57],
+])("the backup of %s", (commit, backups, zookeeperNodes) => {
+    let site: ReleasedSite;
+    beforeAll(() => void (site = new ReleasedSite(`${commit}/lab`)));
+    afterAll(() => site.stack.remove());
+
+    test("opens with its key", () => {
+        const { status, stdout, stderr } = site.run("backup", "inspect");
         expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
         expect(stdout).toMatch(new RegExp(`zookeeper +${zookeeperNodes} nodes`));
         expect(stdout).toContain("decrypted with the key; the contents match the manifest");
     });
 
-    test("a restore reads as many nodes from its backup as ZooKeeper did", async () => {
-        const [name = ""] = readdirSync(join(files, backups)).filter((one) => !one.endsWith("-pulumi"));
-        const part = readFileSync(join(files, backups, name, "zookeeper.age"));
-        const nodes = await readNodes(await decryptWith(join(files, "age.key"), part, name));
+    test("gives a restore as many nodes as ZooKeeper had", async () => {
+        const [name = ""] = readdirSync(join(site.files, backups)).filter((one) => !one.endsWith("-pulumi"));
+        const part = readFileSync(join(site.files, backups, name, "zookeeper.age"));
+        const nodes = await readNodes(await decryptWith(join(site.files, "age.key"), part, name));
         // ZooKeeper counts its root twice.
         expect(nodes.size + 1).toBe(zookeeperNodes);
+    });
+});
+
+describe("a restore of a site whose file has yet to choose", () => {
+    const UNDECIDED = "warning DEFAULT_UNDECIDED at pools.build.taskOutput";
+    let site: ReleasedSite;
+    beforeAll(() => void (site = new ReleasedSite("a66aec9/lab")));
+    afterAll(() => site.stack.remove());
+
+    function checkRestore(): string {
+        const { stdout, stderr } = site.run("restore", "--check");
+        expect(stdout + stderr).not.toMatch(/DEFAULT_CHANGED|preview of the checkout ended early/);
+        return stdout + stderr;
+    }
+
+    test("keeps what the state has, also in the engine's runs", () => {
+        const text = checkRestore();
+        expect(text).toContain(UNDECIDED);
+        expect(text).toContain("deploying the checkout would update");
+    });
+
+    test("keeps what the backup has if the state is lost", () => {
+        rmSync(join(site.stack.dir, "state", ".pulumi", "stacks"), { recursive: true });
+        expect(checkRestore()).toContain(UNDECIDED);
     });
 });
 

@@ -224,6 +224,7 @@ export class Stack {
     /** What a program needs to work on this stack. */
     public env(): NodeJS.ProcessEnv {
         const env = { ...process.env, ...this.shared.env, ...this.moreEnv };
+        const clouds = join(this.dir, "clouds.yaml");
         return {
             ...env,
             PATH: `${this.tools}:${env.PATH ?? ""}`,
@@ -232,6 +233,7 @@ export class Stack {
             FAKE_HOSTS: this.hosts,
             // Never asked: a preview of virtual machines needs no OpenStack.
             OS_AUTH_URL: "http://127.0.0.1:1/v3",
+            ...(existsSync(clouds) && { OS_CLIENT_CONFIG_FILE: clouds }),
             // The OpenStack plugin only warns of an input of the wrong type, for now.
             PULUMI_ERROR_TYPE_CHECKER: "true",
         };

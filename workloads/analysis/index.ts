@@ -15,7 +15,7 @@ import {
     withAnalystRights,
 } from "./analysts";
 import { checkAnalysis } from "./checks";
-import { chooseTls, inferTls } from "./defaults";
+import { findPlainNotebooks } from "./defaults";
 import { checkAnalystUsers } from "./definitionChecks";
 import { checkMixedPythons } from "./mixedPythons";
 import { analysisSecrets, notebookDefinitions, planAnalysis, withAnalysisFiles } from "./plan";
@@ -68,7 +68,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
         })),
         prerequisites: analysts.flatMap((analyst) => listSoftware(site, config, analyst)),
         secrets: analysisSecrets(site),
-        httpsNames: config.tls === true ? analysts.map(({ name }) => notebookHostName(config, name)) : [],
+        httpsNames: config.tls ? analysts.map(({ name }) => notebookHostName(config, name)) : [],
         createdUsers: analysts.map(({ user }) => user),
     };
 }
@@ -85,8 +85,7 @@ export const analysis: Workload = {
     fields: analysisFields,
     complete: withAnalystRights,
     rehearsal: { analysis: analysisClasses },
-    chooseDefaults: chooseTls,
-    inferDefaults: inferTls,
+    findChangedDefaults: findPlainNotebooks,
     listNeeds,
     check: checkAnalysis,
     checkSoftware: checkMixedPythons,

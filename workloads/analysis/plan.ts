@@ -79,8 +79,9 @@ function analysisSettings(context: PlanContext, analysis: AnalysisConfig, addres
 }
 
 function notebookUrl(site: SiteConfig, analysis: AnalysisConfig, name: string): string {
-    const [scheme, port] =
-        analysis.tls === true ? ["https", planBalancerTls(site)?.port] : ["http", site.loadBalancer?.httpPort];
+    const [scheme, port] = analysis.tls
+        ? ["https", planBalancerTls(site)?.port]
+        : ["http", site.loadBalancer?.httpPort];
     // It leaves out the usual port of the scheme.
     return new URL(`${scheme}://${notebookHostName(analysis, name)}:${port ?? ""}/`).href;
 }
@@ -183,7 +184,7 @@ function notebookDefinition(
             // With a host name for each user, browsers keep the pages and cookies of users apart.
             [portLabel(0, "VHOST")]: notebookHostName(analysis, name),
             // The service port has no TLS. Without TLS it stays: a new label would restart the JupyterLabs of released versions.
-            ...(analysis.tls === true && {
+            ...(analysis.tls && {
                 [portLabel(0, "PORT")]: NO_PORT,
                 [portLabel(0, "REDIRECT_TO_HTTPS")]: "true",
             }),

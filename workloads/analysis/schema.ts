@@ -44,9 +44,9 @@ const ownFields = {
         .describe("The load balancers serve each JupyterLab as `NAME.DOMAIN`. Point these names at them in your DNS."),
     tls: z
         .boolean()
-        .optional()
+        .default(true)
         .describe(
-            "Serve the JupyterLabs by HTTPS only. Unless `loadBalancer.tls` has a certificate for their names, the site's own authority signs one. Default: `true`, but JupyterLabs that are deployed without it stay so.",
+            "Serve the JupyterLabs by HTTPS only. Unless `loadBalancer.tls` has a certificate for their names, the site's own authority signs one.",
         ),
     users: z
         .record(z.string(), userSchema)

@@ -5,6 +5,7 @@ import { asObject, asString, type JsonObject } from "../../common/json";
 import { formatPath } from "../../site/fieldPath";
 import type { HostPort } from "../../site/ports";
 import type { SiteConfig } from "../../site/schema";
+import { listDeployedServices } from "../../site/upgrade/deployed";
 import { frameworkPaths } from "../../site/workloads/frameworkHosts";
 import workQueueProgram from "../workQueue/program.json";
 import { describeWorkerEnvironment, type EnvironmentConfig } from "../workQueue/program/workerEnvironment";
@@ -18,14 +19,10 @@ interface DeployedCampaign {
     readonly name: string;
     readonly host: string;
     readonly statusPort: unknown;
+    readonly hasSitePassword: boolean;
     /** Empty if a refresh has found them damaged. */
     readonly settings: JsonObject;
 }
-
-const listServices = (resources: readonly RecordedResource[], kind: string): JsonObject[] =>
-    resources.flatMap(({ type, inputs = {} }) =>
-        type === "mesos:index:HostConfig" && asObject(inputs["service"])["kind"] === kind ? [inputs] : [],
-    );
 
 function readJsonFile({ files }: JsonObject, path: string): JsonObject {
     try {
@@ -36,14 +33,16 @@ function readJsonFile({ files }: JsonObject, path: string): JsonObject {
 }
 
 export const listDeployed = (resources: readonly RecordedResource[]): DeployedCampaign[] =>
-    listServices(resources, "campaign").map((inputs) => {
+    listDeployedServices(resources, "campaign").map((inputs) => {
         const [kind = "", name = ""] = asString(asObject(inputs["rollout"])["tier"]).split("/");
+        const paths = campaignPaths(`${kind}-${name}`);
         return {
             kind: `${kind}s`,
             name,
             host: asString(inputs["host"]),
             statusPort: asObject(inputs["service"])["port"],
-            settings: readJsonFile(inputs, campaignPaths(`${kind}-${name}`).settings),
+            hasSitePassword: JSON.stringify(inputs).includes(paths.password),
+            settings: readJsonFile(inputs, paths.settings),
         };
     });
 
@@ -78,7 +77,7 @@ function checkRemovedSeeds({ workloads: { productions } }: SiteConfig, deployed:
 /** Runs of versions up to 1.3 do not know their environment, and take the one that they find after the upgrade. */
 function checkUpgrade(site: SiteConfig, resources: readonly RecordedResource[]): Issue[] {
     const { workQueue } = site.workloads;
-    const [framework] = listServices(resources, "workQueue");
+    const [framework] = listDeployedServices(resources, "workQueue");
     const before = readJsonFile(framework ?? {}, frameworkPaths(workQueueProgram.name).config);
     if (workQueue === undefined || before["name"] === undefined) return [];
     const config = { environment: {}, volumes: [], ...before } as unknown as EnvironmentConfig;

@@ -27,7 +27,7 @@ import {
 } from "./plan";
 import { listPrerequisites } from "./prerequisites";
 import { campaignFields, campaignFolders, PREFERRED_PORTS } from "./schema";
-import { chooseWorkers } from "./separation";
+import { chooseWorkers, findSharedWorkers } from "./separation";
 import { checkStarvation } from "./starvation";
 import { reportCampaign } from "./status";
 
@@ -129,7 +129,8 @@ export const campaigns: Workload = {
     title: "validations, productions",
     fields: campaignFields,
     folders: campaignFolders,
-    chooseDefaults: chooseWorkers,
+    choose: chooseWorkers,
+    findChangedDefaults: findSharedWorkers,
     listDeployedPorts,
     checkDeployed,
     rehearsal: { campaigns: dropped(), validations: dropped({}), productions: dropped({}) },

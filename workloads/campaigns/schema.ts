@@ -27,7 +27,7 @@ const campaignHostFields = {
         .boolean()
         .optional()
         .describe(
-            "Its workers have a password and a system user that no others have, and its folders and logs are private. Default: true, except for a campaign that version 1.3 or older has deployed, and with `existing` masters.",
+            "Its workers have a password and a system user that no others have, and its folders and logs are private. Default: true; with `existing` masters, it must be set.",
         ),
     owners: loginGroups("read its logs and results, and control it"),
 };

@@ -1,11 +1,11 @@
 /** Which campaigns are kept apart from other work, and which encrypt what they send to their workers. */
-import type { RecordedResource } from "../../clients/pulumiState";
 import { type Issue, makeIssue } from "../../common/issue";
 import type { Report } from "../../site/checks/report";
-import type { KeptDefaults } from "../../site/deployed/keptDefaults";
+import type { Choices } from "../../site/deployed/choices";
 import { formatPath } from "../../site/fieldPath";
 import type { SiteConfig } from "../../site/schema";
-import { chooseUsers, readRecordedUsers } from "../workQueue/ownWorkers";
+import type { ChangedDefault, Upgrade } from "../../site/upgrade/changedDefault";
+import { chooseUsers } from "../workQueue/ownWorkers";
 import { listDeployed } from "./deployed";
 import { campaignProjectName, chooseTls, type DeclaredCampaign, hasOwnWorkers, listCampaigns } from "./plan";
 
@@ -15,11 +15,6 @@ const RISK = "whoever has the site's password of Work Queue, as each job has, ca
 
 const pathOf = ({ kind, name }: DeclaredCampaign): string => formatPath(["workloads", kind, name, FIELD]);
 const projectOf = ({ kind, name }: DeclaredCampaign): string => campaignProjectName(kind, name);
-
-function withSharedWorkers(site: SiteConfig, { kind, name, config }: DeclaredCampaign): SiteConfig {
-    const section = { ...site.workloads[kind], [name]: { ...config, [FIELD]: false } };
-    return { ...site, workloads: { ...site.workloads, [kind]: section } };
-}
 
 /** What may keep a campaign's credentials in plain text, although the site uses TLS. */
 function listPlainText(site: SiteConfig): Issue[] {
@@ -49,34 +44,27 @@ function listPlainText(site: SiteConfig): Issue[] {
     return warnings;
 }
 
-/** Gives each campaign its user. One that an earlier version has deployed keeps the site's workers, because some may run outside the site. */
-export function chooseWorkers(
-    site: SiteConfig,
-    kept: KeptDefaults,
-    warnings: Issue[],
-    resources: readonly RecordedResource[],
-): SiteConfig {
-    const campaigns = listCampaigns(site);
-    const paths = campaigns.map(pathOf);
-    for (const name of kept.toRecord()) if (name.endsWith(`.${FIELD}`) && !paths.includes(name)) kept.set(name, false);
-    if (campaigns.length === 0) return site;
-    const known = readRecordedUsers(kept);
-    const deployed = listDeployed(resources);
-    let chosen = site;
-    for (const campaign of campaigns.filter((one) => one.config[FIELD] === undefined && hasOwnWorkers(site, one))) {
-        const path = pathOf(campaign);
-        const isDeployed = deployed.some(({ kind, name }) => kind === campaign.kind && name === campaign.name);
-        if (isDeployed && !known.has(projectOf(campaign))) kept.set(path, true);
-        if (!kept.keeps(path)) continue;
-        chosen = withSharedWorkers(chosen, campaign);
-        warnings.push(
-            makeIssue("DEFAULT_KEPT", path, `is not set, so the earlier default false is kept: ${RISK}`, {
-                fix: `write \`${FIELD}: true\`, which repeats its running jobs and keeps the finished ones; workers that you start by hand then need its own password (${GUIDE}). Or write \`${FIELD}: false\``,
-            }),
-        );
-    }
-    warnings.push(...listPlainText(chosen));
-    return { ...chosen, chosenUsers: chooseUsers(campaigns.map(projectOf), kept) };
+/** Gives each campaign its user. */
+export function chooseWorkers(site: SiteConfig, choices: Choices, warnings: Issue[]): SiteConfig {
+    const projects = listCampaigns(site).map(projectOf);
+    if (projects.length === 0) return site;
+    warnings.push(...listPlainText(site));
+    return { ...site, chosenUsers: chooseUsers(projects, choices) };
+}
+
+/** Campaigns that are deployed with the site's workers. */
+export function findSharedWorkers({ site, resources }: Upgrade): ChangedDefault[] {
+    if (site.workloads.workQueue?.authentication !== true) return [];
+    const deployed = listDeployed(resources).filter(({ hasSitePassword }) => hasSitePassword);
+    return listCampaigns(site)
+        .filter(({ kind, name }) => deployed.some((one) => one.kind === kind && one.name === name))
+        .map(({ kind, name }) => ({
+            path: ["workloads", kind, name, FIELD],
+            keep: false,
+            safe: true,
+            risk: RISK,
+            harm: `repeat its running jobs, and lock out workers that you start by hand until they have its own password (${GUIDE})`,
+        }));
 }
 
 export function checkOwnWorkers(site: SiteConfig, campaign: DeclaredCampaign, report: Report): void {
@@ -95,9 +83,14 @@ export function checkOwnWorkers(site: SiteConfig, campaign: DeclaredCampaign, re
             "name this stack's pools in workloads.workQueue.pools",
         );
     else if (value === undefined && !hasOwnMasters)
-        report.addWarning("CAMPAIGN_WORKERS", path, `is false by default with existing masters, so ${RISK}`, {
-            fix: `let the masters allow its user, and write \`${FIELD}: true\` (${GUIDE}); or write \`${FIELD}: false\``,
-        });
+        report.addError(
+            "CAMPAIGN_WORKERS",
+            path,
+            `must be set with existing masters: without its own workers, ${RISK}`,
+            {
+                fix: `let the masters allow its user, and write \`${FIELD}: true\` (${GUIDE}); or write \`${FIELD}: false\``,
+            },
+        );
     const pools = Object.entries(site.pools).filter(
         ([name, { switchUser }]) => !switchUser && workQueue.pools?.includes(name) !== false,
     );

@@ -5,7 +5,7 @@
  * the projects take theirs.
  */
 import { createHash } from "node:crypto";
-import type { KeptDefaults } from "../../site/deployed/keptDefaults";
+import type { Choices } from "../../site/deployed/choices";
 import { managedDirectory, managedFile } from "../../site/plan/files";
 import { secretMark } from "../../site/plan/secrets";
 import type { HostSpec, ManagedDirectory, ManagedFile } from "../../site/plan/types";
@@ -33,9 +33,9 @@ export const listAllowedUsers = ({ chosenUsers = {} }: SiteConfig): string[] =>
     listUsers(Math.max(0, ...Object.values(chosenUsers).map(numberOf)));
 
 /** By project, including removed ones. */
-export const readRecordedUsers = (kept: KeptDefaults): Map<string, string> =>
+const readRecordedUsers = (choices: Choices): Map<string, string> =>
     new Map(
-        kept.toRecord().flatMap((name) => {
+        choices.toRecord().flatMap((name) => {
             const [, project, user = ""] = RECORD.exec(name) ?? [];
             return project === undefined ? [] : [[project, user] as const];
         }),
@@ -43,10 +43,10 @@ export const readRecordedUsers = (kept: KeptDefaults): Map<string, string> =>
 
 /**
  * Gives each project a user that it then keeps. That of a removed project still owns its sandboxes, so it is the last to be taken again.
- * @param kept its users are replaced by the chosen ones
+ * @param choices its users are replaced by the chosen ones
  */
-export function chooseUsers(projects: readonly string[], kept: KeptDefaults): Record<string, string> {
-    const recorded = readRecordedUsers(kept);
+export function chooseUsers(projects: readonly string[], choices: Choices): Record<string, string> {
+    const recorded = readRecordedUsers(choices);
     const owners = new Map(Array.from(recorded, ([project, user]) => [user, project]));
     const chosen = new Map([...recorded].filter(([project]) => projects.includes(project)));
     const users = listUsers(Math.max(projects.length, ...Array.from(chosen.values(), numberOf)));
@@ -57,8 +57,8 @@ export function chooseUsers(projects: readonly string[], kept: KeptDefaults): Re
         const user =
             candidates.find((one) => !owners.has(one)) ?? candidates.find((one) => !chosen.has(owners.get(one) ?? ""));
         if (user === undefined) throw new Error(`no user is left for ${project}`);
-        kept.set(`user of ${owners.get(user)}=${user}`, false);
-        kept.set(`user of ${project}=${user}`, true);
+        choices.set(`user of ${owners.get(user)}=${user}`, false);
+        choices.set(`user of ${project}=${user}`, true);
         owners.set(user, project);
         chosen.set(project, user);
     }

@@ -57,6 +57,7 @@ export function readWork(
         revealed: () => secrets && resources,
         secret: (name) => secrets?.[name],
         isOutdated: true,
+        keepsDeployed: true,
     });
     if ("work" in result)
         return recorded ? rehearseWork(site, addOwnWork(result.work, recorded, resources)) : result.work;

@@ -4,11 +4,9 @@ import { parseExport, type RecordedResource } from "../../../clients/pulumiState
 import { adviseConsent, confirms } from "../../../common/consent";
 import { UserError } from "../../../common/errors";
 import { formatNames } from "../../../common/wording";
-import { findDefaultsRecord } from "../../../site/deployed/keptDefaults";
-import { planLocation } from "../../../stack/location";
 import { editResources, stackNameOf, type StateEdit } from "../../../stack/stateEdit";
 import { copyIdentity } from "../rehearsal/copy";
-import { parseOwnState, type RescueContext, type RescueSite } from "../../rescue/site";
+import type { RescueContext, RescueSite } from "../../rescue/site";
 import { fillAddresses } from "./endpoints";
 import { planMove } from "./move";
 import type { CloudSurvey } from "./projects";
@@ -59,9 +57,4 @@ export function announceMove({ site, progress }: RescueContext, stateText: strin
     if (hosts.length === 0) return;
     const names = hosts.map(({ name, addresses }) => `${name} at ${addresses[0] ?? ""}`).sort();
     progress.log(`hosts that are given up, and must stay off: ${formatNames(names)}`);
-    const own = parseOwnState(site, stateText);
-    if (findDefaultsRecord(own) !== undefined) return;
-    const planned = planLocation(site, () => own);
-    for (const { code, path, fix = "" } of "plan" in planned ? planned.plan.warnings : [])
-        if (code === "DEFAULT_KEPT") progress.log(`warning: new hosts may get another default for ${path}: ${fix}`);
 }

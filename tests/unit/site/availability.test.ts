@@ -2,7 +2,6 @@
 import type { RecordedResource } from "../../../clients/pulumiState";
 import type { JsonObject } from "../../../common/json";
 import { formatIssues, planSite } from "../../../site";
-import { listServices } from "../../../site/plan/services";
 import { planWork } from "../../../site/plan/work";
 import { changed, faultsOf, openstackSection, textOf, type Tree, warningsOf } from "./sites";
 
@@ -17,55 +16,29 @@ const declare = (changes: Tree = {}): Tree =>
 function deploy(changes: Tree, recorded: RecordedResource[] = []) {
     const result = planSite(declare(changes), () => recorded);
     if ("issues" in result) throw new Error(formatIssues(result.issues));
-    const { onFailure, crashLoopSec } = result.site.marathon ?? {};
-    const type = "mesos:index:MarathonApp";
-    const state: RecordedResource[] = [
-        ...listServices(result.plan).map((spec) => ({
-            urn: "",
-            type: "mesos:index:HostConfig",
-            inputs: spec as unknown as JsonObject,
-        })),
-        {
-            urn: `pulumi-mesos:marathon:MarathonWork$${type}::web`,
-            type,
-            inputs: { onFailure, crashLoopSec } as JsonObject,
-        },
-    ];
-    return {
-        ...result,
-        state,
-        kept: result.plan.warnings.flatMap(({ code, path }) => (code === "DEFAULT_KEPT" ? path : [])),
-    };
+    return result;
 }
+
+const NO_WORK = { apps: [], jobs: [], config: () => undefined, hasSecret: () => false };
 
 test("a new site gets the safe values, also beside features of its own", () => {
     const { site, plan } = deploy({ "marathon features": ["vips"] });
-    expect(site).toMatchObject({
-        marathon: { onFailure: "rollBack", crashLoopSec: 60, logDefinitions: false },
-        loadBalancer: { drainSec: 0 },
+    expect(planWork(site, plan, NO_WORK, (names) => names)).toMatchObject({
+        work: { marathon: { onFailure: "rollBack", crashLoopSec: 60, features: ["vips", "task_killing"] } },
     });
     expect(textOf(plan.schedulers[0]?.members ?? [], "/etc/marathon/marathon.env")).toMatch(
         /vips,task_killing[^]*SCALE_APPS_INTERVAL=15000/,
     );
 });
 
-test.each<Tree>([
-    {},
-    { "marathon onFailure": "keep" },
-    { "marathon crashLoopSec": 0 },
-    { "marathon taskKilling": false, "marathon logDefinitions": true },
-    { "loadBalancer drainSec": 600 },
-])("a site that an earlier version has deployed with %j stays as it is", (earlier) => {
-    const { state } = deploy(earlier);
-    const next = deploy({}, state);
-    expect(next.state).toEqual(state);
-    expect(next.kept).toEqual(Object.keys(earlier).map((path) => path.replace(" ", ".")));
-});
-
-test("Marathon is not restarted for the interval at which it counts instances", () => {
-    const text = JSON.stringify(deploy({}).state).replace(String.raw`MARATHON_SCALE_APPS_INTERVAL=15000\n`, "");
-    const { state, kept } = deploy({}, JSON.parse(text) as RecordedResource[]);
-    expect([JSON.stringify(state), kept]).toEqual([text, ["marathon.settings.scale_apps_interval"]]);
+test.each<[JsonObject, string[]]>([
+    [{ onFailure: "rollBack", crashLoopSec: 60 }, []],
+    [{ onFailure: "keep" }, ["marathon.onFailure"]],
+    [{ onFailure: "rollBack" }, ["marathon.crashLoopSec"]],
+])("for apps that are deployed with %j, up says that it changes %j", (inputs, paths) => {
+    const type = "mesos:index:MarathonApp";
+    const { plan } = deploy({}, [{ urn: `pulumi-mesos:marathon:MarathonWork$${type}::web`, type, inputs }]);
+    expect(plan.warnings.filter(({ code }) => code === "DEFAULT_APPLIED").map(({ path }) => path)).toEqual(paths);
 });
 
 test.each([
@@ -82,7 +55,7 @@ test.each([
         labels: { HAPROXY_GROUP: "external" },
         ...fields,
     });
-    const sources = { apps: [{ path: "web.json", text }], jobs: [], config: () => undefined, hasSecret: () => false };
+    const sources = { ...NO_WORK, apps: [{ path: "web.json", text }] };
     expect(planWork(site, plan, sources, (names) => names)).toMatchObject({
         work: { warnings: fixes.map((fix) => ({ code: "NOT_SPREAD", fix })) },
     });

@@ -1,6 +1,5 @@
 /** `loadBalancer` and `discovery`: files on hosts, and errors. */
 import { programMark } from "../../../common/programMark";
-import { planSite } from "../../../site";
 import { changed, faultsOf, planOf, textOf, warningsOf } from "./sites";
 
 const both = {
@@ -64,23 +63,10 @@ describe("with Mesos-DNS", () => {
     const tree = (more: object = {}) =>
         changed({ ...structuredClone(both), loadBalancer: undefined, "discovery mesosDns": mesosDns, ...more });
 
-    test("a deployed server keeps its time limit for ZooKeeper until the stack file sets one", () => {
-        const path = "/etc/mesos-dns/config.json";
-        const planAfter = (content: string, settings = {}): unknown => {
-            const resource = { urn: "", type: "mesos:index:HostConfig", inputs: { files: { [path]: { content } } } };
-            const result = planSite(tree({ "discovery mesosDns": { settings } }), () => [resource]);
-            if ("issues" in result) return result;
-            const { nameServers, warnings } = result.plan;
-            return [
-                textOf(nameServers, path)
-                    .match(/zkDetectionTimeout": \d+/gi)
-                    ?.join(),
-                warnings.some(({ code }) => code === "DEFAULT_KEPT"),
-            ];
-        };
-        expect(planAfter("{}")).toEqual([undefined, true]);
-        expect(planAfter("{}", { ZkDetectionTimeout: 9 })).toEqual(['ZkDetectionTimeout": 9', false]);
-        expect(planAfter('{"zkDetectionTimeout": 0}')).toEqual(['zkDetectionTimeout": 0', false]);
+    test("its time limit for ZooKeeper can be set, in any letter case", () => {
+        const { nameServers } = planOf(tree({ "discovery mesosDns": { settings: { ZkDetectionTimeout: 9 } } }));
+        const limits = textOf(nameServers, "/etc/mesos-dns/config.json").match(/zkDetectionTimeout": \d+/gi);
+        expect(limits).toEqual(['ZkDetectionTimeout": 9']);
     });
 
     test("names as addresses of its hosts and of the masters get a warning", () => {

@@ -1,6 +1,6 @@
 /** For each flag that the plan sets itself, the error names an existing field. */
 import { firstVersions, flagTypes } from "../../../clients/mesos/flags";
-import { MARATHON_TIMES } from "../../../site/deployed/availability";
+import { MARATHON_TIMES } from "../../../site/plan/marathonDefaults";
 import { mastersSchema } from "../../../site/schema/masters";
 import { poolSchema } from "../../../site/schema/pools";
 import { marathonSchema, metronomeSchema } from "../../../site/schema/services";

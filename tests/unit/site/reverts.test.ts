@@ -5,12 +5,13 @@ import fc from "fast-check";
 import { parseExport, type RecordedResource } from "../../../clients/pulumiState";
 import { isObject, type JsonObject } from "../../../common/json";
 import { formatIssues, planSite } from "../../../site";
-import { KEPT_DEFAULTS } from "../../../site/deployed/keptDefaults";
+import { CHOICES } from "../../../site/deployed/choices";
 import { SECRETS_TYPE } from "../../../site/deployed/record";
 import { type JsonSchema, listVariants, siteJsonSchema } from "../../../site/jsonSchema";
 import { loadStack } from "../../../site/load";
 import { listServices } from "../../../site/plan/services";
 import { validateSite } from "../../../site/validate";
+import { decide } from "../../support/keepingLines";
 import { fieldsOf, valuesOf } from "../../support/schemaValues";
 import { countRuns } from "../../support/searches";
 import { changed, type Tree } from "./sites";
@@ -27,15 +28,8 @@ const withField = (site: Tree, path: string, value: unknown): Tree =>
 function deploy(declaration: Tree, before: State) {
     const result = planSite(declaration, () => before);
     if ("issues" in result) throw new Error(formatIssues(result.issues));
-    const { onFailure, crashLoopSec } = result.site.marathon ?? {};
-    const app = "mesos:index:MarathonApp";
     const state: State = [
-        { urn: "", type: SECRETS_TYPE, outputs: { [KEPT_DEFAULTS]: [...(result.keptDefaults ?? [])] } },
-        {
-            urn: `pulumi-mesos:marathon:MarathonWork$${app}::web`,
-            type: app,
-            inputs: { onFailure, crashLoopSec } as JsonObject,
-        },
+        { urn: "", type: SECRETS_TYPE, outputs: { [CHOICES]: [...(result.choices ?? [])] } },
         ...listServices(result.plan).map((spec) => ({
             urn: "",
             type: "mesos:index:HostConfig",
@@ -43,14 +37,17 @@ function deploy(declaration: Tree, before: State) {
             outputs: { packages: Object.fromEntries(spec.packages.map(({ name }) => [name, "1"])) },
         })),
     ];
-    return { result, state };
+    const warnings = result.plan.warnings.filter(({ code }) => code !== "DEFAULT_APPLIED");
+    return { result: { ...result, plan: { ...result.plan, warnings } }, state };
 }
 
 function expectReverted(site: Tree, path: string, values: readonly unknown[], start: State = []): void {
     const never = deploy(site, start);
     for (const value of values) {
         const { state } = deploy(withField(site, path, value), start.length === 0 ? [] : never.state);
-        expect({ path, value, ...deploy(site, state).result }).toEqual({ path, value, ...never.result });
+        // If the default would do harm, `up` first asks for it in writing.
+        const decided = deploy(decide(site, state, "safe"), state);
+        expect({ path, value, ...deploy(site, decided.state).result }).toEqual({ path, value, ...never.result });
     }
 }
 
@@ -101,55 +98,19 @@ function search(site: Tree, start?: State): void {
     expect(count).toBeGreaterThanOrEqual(Math.min(wanted, all.length / 2));
 }
 
-const LAB = readSite("released/c5ccdbd/lab/Pulumi.lab.yaml");
-const CLUSTERD = { distribution: { kind: "apt", flavour: "clusterd" } };
-
-test.each<[string, unknown, Tree]>([
-    ["masters recoveryAgentRemovalLimitPercent", 20, LAB],
-    ["masters registryFetchTimeoutSec", 300, LAB],
-    ["marathon onFailure", "keep", LAB],
-    ["marathon crashLoopSec", 0, LAB],
-    ["marathon taskKilling", false, LAB],
-    ["marathon logDefinitions", true, LAB],
-    ["metronome logDefinitions", true, LAB],
-    ["loadBalancer drainSec", 600, LAB],
-    ["distribution package", "mesos", changed(CLUSTERD)],
-    ["distribution binDir", "/usr/sbin", changed({ distribution: { kind: "installed", flavour: "clusterd" } })],
-    ["pools work systemdSupport", true, changed(CLUSTERD)],
-    ["pools work taskOutput", false, changed({})],
-    ["pools work imageDiskHeadroom", 0, changed({ "pools work imageProviders": ["docker"] })],
-    [
-        "pools work overrides bm4 resources ports",
-        ["31000-32000"],
-        changed({ "pools work resources ports": ["20000-21000"], "pools work overrides bm4 resources cpus": 2 }),
-    ],
-])("%s: %j, an earlier default, ends with its line", (path, value, site) =>
-    expectReverted(withField(site, path, undefined), path, [value]),
-);
-
-test("a site that has moved to clusterd never starts what Apache Mesos has left in sbin", () => {
-    const moved = changed({ distribution: { kind: "installed", flavour: "clusterd" } });
-    const { state } = deploy(moved, deploy(changed({}), []).state);
-    expect(deploy(moved, state).result.site.distribution.binDir).toBe("/usr/bin");
-});
-
 test.each(["analysis", "builds", "dds", "hybrid", "workloads"])("the fields of a new site with %s", (name) =>
     search(readSite(`sites/Pulumi.${name}.yaml`)),
 );
 
-describe.each(["09ab702", "52f782f", "a66aec9", "d138a8f", "c5ccdbd", "6d63fc8"])("the lab of %s", (commit) => {
-    const site = readSite(`released/${commit}/lab/Pulumi.lab.yaml`);
+describe.each(["09ab702", "52f782f", "a66aec9", "d138a8f", "c5ccdbd", "6d63fc8", "c46d03b"])("the lab of %s", (commit) => {
     const released = parseExport(readFileSync(join(TESTS, "released", commit, "lab/stack-export.json"), "utf8"));
+    const site = decide(readSite(`released/${commit}/lab/Pulumi.lab.yaml`), released);
 
-    test("keeps its defaults by the record alone, as after the loss of all hosts", () => {
+    test("keeps its ports and users by the record alone, as after the loss of all hosts", () => {
         const { result, state } = deploy(site, released);
-        expect(result.keptDefaults).toMatchSnapshot();
         const record = state.filter(({ type }) => type === SECRETS_TYPE);
         expect(deploy(site, record).result).toEqual(result);
     });
 
-    test("returns to them after a revert", () => {
-        expectReverted(site, "pools build taskOutput", [false, { maxMiB: 2 }], released);
-        search(site, released);
-    });
+    test("returns to its settings after a revert", () => search(site, released));
 });

@@ -14,6 +14,8 @@ import { validateSite } from "../../../../site/validate";
 import { notebookDefinitions } from "../../../../workloads/analysis/plan";
 import { readConfig } from "../../../../workloads/analysis/program/settings";
 import { listMissingDaskWorkers } from "../../../../workloads/analysis/status";
+import { listKeptValues, withKeptValues } from "../../../../site/upgrade";
+import { decide } from "../../../support/keepingLines";
 import { changed, faultsOf, planOf, textOf, type Tree } from "../../site/sites";
 
 const text = readFileSync(join(__dirname, "../../../../tests/sites/Pulumi.analysis.yaml"), "utf8");
@@ -182,20 +184,20 @@ describe("TLS of JupyterLab", () => {
             });
     });
 
-    test("a site that is deployed without it stays so, until the stack file asks for it", () => {
-        const kept = planned(example(unset), deployed(false));
-        expect(kept).toMatchObject({ url: plain, warnings: ["DEFAULT_KEPT"], signed: undefined });
-        expect(kept.definition).not.toHaveProperty("labels.HAPROXY_0_REDIRECT_TO_HTTPS");
-        expect(planned(example({ [`${root} tls`]: true }), deployed(false))).toMatchObject({
-            url: secure,
-            warnings: [],
+    test("a site that is deployed without it must choose", () => {
+        expect(planSite(example(unset), () => deployed(false))).toMatchObject({
+            issues: [{ code: "DEFAULT_CHANGED", path: "workloads.analysis.tls" }],
         });
+        const kept = planned(decide(example(unset), deployed(false)), deployed(false));
+        expect(kept).toMatchObject({ url: plain, warnings: [] });
+        expect(kept.definition).not.toHaveProperty("labels.HAPROXY_0_REDIRECT_TO_HTTPS");
+        expect(planned(decide(example(unset), deployed(false), "safe"), deployed(false)).url).toBe(secure);
     });
 
-    test("a stack file with another use for port 443 stays valid", () => {
-        const taken = { "loadBalancer healthPort": 443 };
-        expect(planned(example({ ...unset, ...taken }))).toMatchObject({ url: plain, warnings: ["ANALYSIS_TLS"] });
-        expect(faultsOf(example({ ...taken, [`${root} tls`]: true }))).toMatchObject([{ code: "PORT_CLASH" }]);
+    test("another use for port 443 is an error, except for a restore of a site that is deployed without it", () => {
+        const site = example({ ...unset, "loadBalancer healthPort": 443 });
+        expect(faultsOf(site)).toMatchObject([{ code: "PORT_CLASH" }]);
+        expect(faultsOf(withKeptValues(site, listKeptValues(site, deployed(false))) as Tree)).toEqual([]);
     });
 
     test("a given certificate for its names is used", async () => {

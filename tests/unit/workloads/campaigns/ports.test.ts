@@ -8,6 +8,7 @@ import { loadStack } from "../../../../site/load";
 import { listPlacements } from "../../../../site/plan/placements";
 import { withPlace } from "../../../../stack/placedSite";
 import { countRuns } from "../../../support/searches";
+import { decide } from "../../../support/keepingLines";
 import { changed, type Tree } from "../../site/sites";
 import { deploy, siteWith } from "./sites";
 
@@ -68,8 +69,8 @@ test("a declared port is avoided, unless a deployed campaign has it already", ()
 describe("the lab of version 1.3", () => {
     const folder = join(__dirname, "../../../released/6d63fc8/lab");
     const released = parseExport(readFileSync(join(folder, "stack-export.json"), "utf8"));
-    const upgrade = (changes: Tree) =>
-        deploy(changed(changes, structuredClone(loadStack(join(folder, "Pulumi.lab.yaml")).config) as Tree), released);
+    const site = decide(loadStack(join(folder, "Pulumi.lab.yaml")).config as Tree, released);
+    const upgrade = (changes: Tree) => deploy(changed(changes, structuredClone(site)), released);
     const small = { host: "bm6", resources: { memMiB: 100, diskMiB: 100 } };
 
     test("keeps its ports beside a new campaign", () => {

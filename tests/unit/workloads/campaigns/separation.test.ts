@@ -5,10 +5,11 @@ import fc from "fast-check";
 import { parseExport } from "../../../../clients/pulumiState";
 import { planRestarts } from "../../../../provider/host/config";
 import type { HostSpec, SitePlan } from "../../../../site";
-import { KeptDefaults } from "../../../../site/deployed/keptDefaults";
+import { Choices } from "../../../../site/deployed/choices";
 import { loadStack } from "../../../../site/load";
 import { listServices } from "../../../../site/plan/services";
 import { chooseUsers } from "../../../../workloads/workQueue/ownWorkers";
+import { decide } from "../../../support/keepingLines";
 import { countRuns } from "../../../support/searches";
 import { changed, faultsOf, type Tree } from "../../site/sites";
 import { deploy, pilot, settingsOf, siteWith } from "./sites";
@@ -48,11 +49,11 @@ test("the first campaign and further ones restart no master, agent or framework"
 test("whichever campaigns come and go, each keeps a user of its own, and a removed one's is taken last", () => {
     const names = Array.from({ length: 90 }, (_, index) => `production-${index}`);
     const property = fc.property(fc.array(fc.subarray(names), { maxLength: 6 }), (steps) => {
-        const kept = new KeptDefaults();
+        const choices = new Choices();
         let before: Record<string, string> = {};
         const firstOwners = new Map<string, string>();
         for (const projects of steps) {
-            const users = chooseUsers(projects, kept);
+            const users = chooseUsers(projects, choices);
             expect(new Set(Object.values(users)).size).toBe(projects.length);
             for (const project of projects) expect(users[project]).toBe(before[project] ?? users[project]);
             for (const [project, user] of Object.entries(users))
@@ -76,25 +77,14 @@ describe("a campaign that version 1.3 has deployed", () => {
     const read = (changes: Tree = {}): Tree =>
         changed(changes, loadStack(join(folder, "Pulumi.lab.yaml")).config as Tree);
     const released = parseExport(readFileSync(join(folder, "stack-export.json"), "utf8"));
-    const PATH = "workloads.productions.pilot.ownWorkers";
-    const isWarned = ({ warnings }: SitePlan): boolean => warnings.some(({ path }) => path === PATH);
 
-    test("keeps the site's workers, with a warning in each run, until its file decides", () => {
-        const first = deploy(read(), released);
-        for (const { plan } of [first, deploy(read(), first.state)]) {
-            expect([isWarned(plan), FILE in firstAgent(plan).files]).toEqual([true, false]);
-            expect(listSecrets(plan.workloads.campaigns[0]?.member as HostSpec)).toContain("workqueue-password");
-        }
-        for (const ownWorkers of [true, false]) {
-            const { plan } = deploy(read({ [`${pilot} ownWorkers`]: ownWorkers }), first.state);
-            expect([isWarned(plan), FILE in firstAgent(plan).files]).toEqual([false, ownWorkers]);
-        }
-    });
-
-    test("gets its own when it is removed and declared again", () => {
-        const removed = deploy(read({ "workloads productions": {} }), deploy(read(), released).state);
-        const { plan } = deploy(read(), removed.state);
-        expect([isWarned(plan), FILE in firstAgent(plan).files]).toEqual([false, true]);
+    test("needs a choice, and then keeps the site's workers or gets its own", () => {
+        expect(() => deploy(read(), released)).toThrow("DEFAULT_CHANGED at workloads.productions.pilot.ownWorkers");
+        const { plan } = deploy(decide(read(), released), released);
+        expect(FILE in firstAgent(plan).files).toBe(false);
+        expect(listSecrets(plan.workloads.campaigns[0]?.member as HostSpec)).toContain("workqueue-password");
+        const own = deploy(decide(read({ [`${pilot} ownWorkers`]: true }), released), released);
+        expect(FILE in firstAgent(deploy(decide(read(), own.state), own.state).plan).files).toBe(true);
     });
 });
 

@@ -6,7 +6,7 @@ import type { RecordedResource } from "../../../../clients/pulumiState";
 import type { JsonObject } from "../../../../common/json";
 import type { HostConfigInputs } from "../../../../provider/host/config";
 import { formatIssues, type PlanResult, planSite } from "../../../../site";
-import { KEPT_DEFAULTS } from "../../../../site/deployed/keptDefaults";
+import { CHOICES } from "../../../../site/deployed/choices";
 import { SECRETS_TYPE } from "../../../../site/deployed/record";
 import { loadStack } from "../../../../site/load";
 import { listServices } from "../../../../site/plan/services";
@@ -54,7 +54,7 @@ export function deploy(declaration: Tree, before: State = []) {
     const result = planSite(declaration, () => before);
     if ("issues" in result) throw new Error(formatIssues(result.issues));
     const state: State = [
-        { urn: "", type: SECRETS_TYPE, outputs: { [KEPT_DEFAULTS]: [...(result.keptDefaults ?? [])] } },
+        { urn: "", type: SECRETS_TYPE, outputs: { [CHOICES]: [...(result.choices ?? [])] } },
         ...listServices(result.plan).map((spec) => ({
             urn: "",
             type: "mesos:index:HostConfig",

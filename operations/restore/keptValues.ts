@@ -1,0 +1,37 @@
+/** A restore brings a site back as it was deployed, even where `up` would first ask for a choice about a new default. */
+import { parseExport, type RecordedResource } from "../../clients/pulumiState";
+import { formatIssues } from "../../common/issue";
+import { asObject, asString } from "../../common/json";
+import { updateRunContext } from "../../common/runContext";
+import { loadStack } from "../../site/load";
+import { describeKept, isHarmful } from "../../site/upgrade/changedDefault";
+import { keepDeployed, requireOutline, type StackLocation } from "../../stack/location";
+import { PulumiStack } from "../../stack/pulumiStack";
+import { type Call, openParts } from "../rescue/call";
+import { findMembers } from "../rescue/site";
+
+type Session = Pick<Call, "options" | "progress" | "programSites">;
+
+/** The stack's state, or else that of the backup. */
+async function readResources(location: StackLocation, session: Session): Promise<readonly RecordedResource[]> {
+    const stack = new PulumiStack(location.folder, location.stack).readOnly();
+    const state = await stack.exportState();
+    if (state !== undefined) return parseExport(state.text);
+    // The declaration may be valid only with the values of the backup.
+    const { site, plan } = requireOutline({ ...location, rehearsal: undefined }, () => false);
+    const call = { ...session, stack, site: { ...location, site, plan, members: findMembers(site, plan) } };
+    return parseExport((await openParts(call, ["pulumi"])).pulumi?.state ?? "{}");
+}
+
+/** Also passes the values on to the engine's runs, whose state may no longer have the hosts that show them. */
+export async function keepForRestore(location: StackLocation, session: Session): Promise<StackLocation> {
+    // The restore reads both again, and says what is wrong with them.
+    const resources = await readResources(location, session).catch(() => []);
+    const kept = keepDeployed(location, resources, isHarmful);
+    const { keptValues = [] } = kept;
+    if (keptValues.length > 0) session.progress.log(formatIssues(keptValues.map(describeKept), "warning"));
+    const values = keptValues.map(({ path, keep }) => ({ path, keep }));
+    const cluster = asString(asObject(location.recorded?.config ?? loadStack(location.file).config)["cluster"]);
+    updateRunContext({ kept: { cluster, values } });
+    return kept;
+}
