@@ -126,7 +126,6 @@ config:
           alissandra01: {resources: {cpus: 32, memMiB: 128000}}
         setup: [{name: agent, scriptFile: prod/setup/agent.sh}]
     # ---- Who may run what, and how much
-    taskUsers: separate # every agent gets a user for each framework's tasks, such as task-marathon
     frameworks:
       marathon: {roles: [services]}
       metronome: {roles: [builds]}

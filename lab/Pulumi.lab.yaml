@@ -28,5 +28,5 @@ config:
         resources: {cpus: 1, memMiB: 512, diskMiB: 1024}
         systemdSupport: false
     frameworks:
-      marathon: {roles: [services], users: [root, nobody]}
+      marathon: {roles: [services]}
       tester: {roles: ["*", tests], users: [root]}

@@ -58,8 +58,10 @@ const frameworkSchema = z
             .array(z.string().min(1))
             .min(1)
             .default(["nobody"])
+            // `withTaskUsers` replaces it, so editors and the reference must not show it.
+            .meta({ default: undefined })
             .describe(
-                "System users that its tasks may run as. With `taskUsers: separate`, the default is `task-PRINCIPAL`.",
+                "System users that its tasks may run as. The first is that of tasks which name none. Default: `task-PRINCIPAL`, which the pools create; `nobody` with `taskUsers: shared`.",
             ),
         reserve: booleanField(
             "Let the framework reserve resources and create volumes in its roles, and release its own.",
@@ -119,9 +121,9 @@ const fieldsBeforeWorkloads = {
     authentication: authenticationSchema.prefault({}),
     taskUsers: z
         .enum(["separate", "shared"])
-        .default("shared")
+        .default("separate")
         .describe(
-            "Users of tasks for which this file names none. `separate`, which `init` writes: each framework, the builds and their store get a user of their own, and other work may not use the last two. `shared`: all run as `nobody`.",
+            "Users of tasks for which this file names none. `separate`: each framework, the builds and their store get a user of their own, and other work may not use the last two. `shared`: all run as `nobody`, and can read each other's files.",
         ),
     certificates: certificatesSchema.prefault({}),
     secrets: secretsSchema.optional(),

@@ -15,7 +15,6 @@ import { isEncrypted } from "../clients/pulumiState";
 import { isObject, type Json, type JsonObject } from "../common/json";
 import { planSiteWork, type SitePlan, secretsIn, type WorkPlan } from "../site";
 import { loadStack, parseStack } from "../site/load";
-import { keepLiveUser } from "../site/plan/dockerUsers";
 import { listAllWork } from "../site/plan/work";
 import type { SiteConfig } from "../site/schema";
 import type { StackLocation } from "./location";
@@ -83,7 +82,7 @@ export function findDifferences(
 ): readonly string[] {
     if (item === undefined) return [];
     const normalize = item.kind === "app" ? normalizeApp : normalizePod;
-    const normal = normalize(keepLiveUser(item.definition, live), facts);
+    const normal = normalize(item.definition, facts);
     const current = normalize(fillEncrypted(live, normal), facts);
     const declared = keepSecrets(normal, current) as App;
     return classifyChange(current, keepScale(keepAssignedPorts(declared, current), current)).causes;
@@ -93,8 +92,5 @@ export function findDifferences(
 export function findJobDifferences(item: WorkPlan["jobs"][number] | undefined, live: JsonObject): readonly string[] {
     if (item === undefined) return [];
     const current = normalizeJob(fillEncrypted(live, item.definition));
-    return changedFields(
-        current,
-        keepSecrets(normalizeJob(keepLiveUser(item.definition, live)), current) as JsonObject,
-    );
+    return changedFields(current, keepSecrets(normalizeJob(item.definition), current) as JsonObject);
 }

@@ -90,7 +90,6 @@ export function renderStack(
   pulumi-mesos:site:
     cluster: ${readPlainScalar(name) === name ? name : quote(name)}
     ssh: {user: ${quote(user)}, privateKeyFile: ${quote(privateKeyFile)}${knownHosts}${bastion}${keys}}
-    taskUsers: separate # the tasks of each framework run as a user of their own
 ${renderDistribution(system)}${virtual.section}    hosts:
 ${virtual.hosts}${hosts.join("")}    frameworks: {marathon: {roles: [services]}, metronome: {roles: [jobs]}} # their logins and roles in Mesos
     # Marathon and Metronome are optional. Mesosphere's downloads of both are gone, so each needs a source that you can reach.

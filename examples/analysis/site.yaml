@@ -1,6 +1,5 @@
 # JupyterLab for one analyst, with Dask workers on demand.
 
-taskUsers: separate
 frameworks:
   marathon: {roles: [services]}
   analysis: {roles: [analysis]}

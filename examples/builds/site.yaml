@@ -1,6 +1,5 @@
 # A nightly build with aliBuild, and a store of what has passed.
 
-taskUsers: separate
 frameworks:
   marathon: {roles: [services]}
   metronome: {roles: [jobs]}

@@ -5,7 +5,6 @@ import { agentSettings, createHosts, marathonSettings, siteSettings } from "./ma
 const site = new ComponentSite("shop", {
     ...siteSettings,
     distribution: { kind: "apt" },
-    taskUsers: "separate",
     frameworks: { marathon: { roles: ["services"] } },
 });
 const { hosts, workers } = createHosts(site);

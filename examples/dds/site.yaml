@@ -1,6 +1,5 @@
 # The agents of a DDS session.
 
-taskUsers: separate
 frameworks:
   dds: {roles: [dds]}
 pools:

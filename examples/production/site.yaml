@@ -1,6 +1,5 @@
 # A Monte Carlo production on Work Queue.
 
-taskUsers: separate
 frameworks:
   workqueue: {roles: [workqueue]}
 pools:

@@ -1,6 +1,5 @@
 # Real Pythia 8 jobs of the model site's size. Their merged histograms are compared with a reference.
 
-taskUsers: separate
 frameworks:
   workqueue: {roles: [workqueue]}
 pools:

@@ -1,6 +1,5 @@
 # A web app behind the load balancer, and a scheduled job.
 
-taskUsers: separate
 frameworks:
   marathon: {roles: [services]}
   metronome: {roles: [jobs]}

@@ -1,6 +1,5 @@
 # A release validation on Work Queue.
 
-taskUsers: separate
 frameworks:
   workqueue: {roles: [workqueue]}
 pools:

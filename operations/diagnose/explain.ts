@@ -1,5 +1,7 @@
 /** Reads what a question needs, and has the reasons found. */
+import { readDefaultUser } from "../../clients/marathon/definitions/server";
 import { hasMesosCheck } from "../../clients/marathon/definitions/upgrade";
+import { adviseOnDockerUser } from "../../clients/mesos/dockerUser";
 import type { MesosState } from "../../clients/mesos/state";
 import { withGpuPolicy } from "../../clients/placement/rule";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
@@ -7,7 +9,7 @@ import type { FrameworkStatus } from "../../programs/service/frameworkStatus";
 import { listDataSets } from "../../site/plan/dataSets";
 import { findGpuPolicy } from "../../site/plan/gpuPolicy";
 import { listDataFolders } from "../../site/plan/hostSpec";
-import { schedulerRole } from "../../site/plan/schedulers";
+import { schedulerRole, schedulerUser } from "../../site/plan/schedulers";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec } from "../../site/plan/types";
 import { listens } from "../../site/serviceKinds";
@@ -164,7 +166,8 @@ export async function explainWork(
     const workload = { ...counted, demand, instances: await doubtInstances(servers, found, counted.instances) };
     let { lastEnd } = workload;
     if (kind === "pod") lastEnd ??= await findPodEnd(servers, id, asString(definition["version"]));
-    lastEnd &&= await addOutputSize(servers, { kind, name: id }, lastEnd);
+    const userAdvice = adviseOnDockerUser(definition, readDefaultUser(info));
+    lastEnd &&= await addOutputSize(servers, { kind, name: id }, { ...lastEnd, userAdvice });
     const dataName = listDataSets(access.site).find(
         ({ source }) => source.kind === "volumes" && source.app === id,
     )?.name;
@@ -211,8 +214,9 @@ export async function explainScheduledJob(
     const declared = access.work && listJobs(access.work).find(({ name }) => name === id);
     const config = access.site.metronome;
     const failed = findFailedTask({ job, ends });
+    const userAdvice = adviseOnDockerUser(job, config?.members === undefined ? "" : schedulerUser(access.site, config));
     if (failed?.taskId !== undefined)
-        ends.set(failed.taskId, await addOutputSize(servers, { kind: "job", name: id }, failed));
+        ends.set(failed.taskId, await addOutputSize(servers, { kind: "job", name: id }, { ...failed, userAdvice }));
     return explainJob(
         {
             job,

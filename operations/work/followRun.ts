@@ -1,4 +1,5 @@
 /** Follows one run of a job to its end. Metronome knows its result, Mesos its tasks. */
+import { adviseOnDockerUser } from "../../clients/mesos/dockerUser";
 import type { MetronomeClient } from "../../clients/metronome/client";
 import { asNumber, asObject, type JsonObject, objectsIn } from "../../common/json";
 import { keepPolling } from "../../common/poll";
@@ -47,7 +48,7 @@ function explainFailure(job: string, definition: JsonObject, task: SiteTask | un
             reason: "It was stopped, or found no agent in time.",
             fix: `\`pulumi-mesos why ${job}\` shows what is known`,
         };
-    const end = { ...task, taskId: task.id, time: task.endedMs ?? "" };
+    const end = { ...task, taskId: task.id, time: task.endedMs ?? "", userAdvice: adviseOnDockerUser(definition, "") };
     const { text, fix = "" } = explainEnd("Its task", end, asNumber(asObject(definition["run"])["mem"]), job);
     return { state: "failed", reason: text, fix };
 }

@@ -1,8 +1,23 @@
 /** The error messages of a deployment that has failed. */
+import type { MarathonClient } from "../../clients/marathon/client";
+import { readDefaultUser } from "../../clients/marathon/definitions/server";
 import type { Outcome } from "../../clients/marathon/deploymentWatch";
+import { adviseOnDockerUser } from "../../clients/mesos/dockerUser";
 import { formatCommand } from "../../common/commandText";
+import type { JsonObject } from "../../common/json";
 
 export type Failure = Exclude<Outcome, { kind: "done" }>;
+
+/** An image that must start as root only exits, so its user is named whenever a task has failed. */
+export async function withUserAdvice(
+    failure: Failure,
+    definition: JsonObject,
+    { http }: MarathonClient,
+): Promise<Failure> {
+    if (failure.failedTask === undefined || adviseOnDockerUser(definition, "") === undefined) return failure;
+    const advice = adviseOnDockerUser(definition, readDefaultUser(await http.tryGet("/v2/info", 3000)));
+    return advice === undefined ? failure : { ...failure, reason: `${failure.reason}\n  ${advice}` };
+}
 
 /** The task's output is not quoted: the engine keeps errors in the state and in the logs of pipelines. */
 export const describeFailure = ({ reason, failedTask }: Failure): string =>

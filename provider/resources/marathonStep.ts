@@ -35,7 +35,14 @@ import { keepRollback, recordRollback } from "../rolledBack";
 import { findDifferences, type Properties } from "../wire";
 import { capacitiesFor } from "./liveAgents";
 import { type LiveDefinition, MarathonDeployer, readOwnDeployments, recordDeployments } from "./marathonDeployer";
-import { describeFailure, describeKept, describeRollback, type Failure, KEPT_RISK } from "./marathonFailure";
+import {
+    describeFailure,
+    describeKept,
+    describeRollback,
+    type Failure,
+    KEPT_RISK,
+    withUserAdvice,
+} from "./marathonFailure";
 import { type Inputs, parseInputs } from "./marathonInputs";
 import { checkRoutes, isStillRouted } from "./marathonRoutes";
 import type { MarathonConnection, MarathonDependencies } from "./marathonServer";
@@ -246,7 +253,7 @@ export class DefinitionStep {
             () => deployer.waitUntilDeployed(keepScale(definition, live?.definition ?? definition), accepted),
         );
         if (outcome.kind === "done") return createState(definition, outcome.status.version);
-        const message = await this.undoCreation(id, accepted, outcome);
+        const message = await this.undoCreation(id, accepted, await withUserAdvice(outcome, definition, client));
         if ((await client.getStatus(this.kind, id)) === undefined) throw new UserError(message);
         throw this.unfinishedError(message, createState(definition, accepted.version), deployer);
     }
@@ -306,6 +313,7 @@ export class DefinitionStep {
         const previous = await deployer.findPrevious(definition, live);
         const outcome = await deployer.deploy(definition, live);
         if (outcome.kind === "done") return createState(definition, outcome.status.version);
+        const failure = await withUserAdvice(outcome, definition, this.connection.client);
         // Old instances on a lost agent hold a deployment up, and would hold its rollback up too.
         const isLate = outcome.kind === "late" && outcome.isServing !== true;
         // Another number of instances does not change how they are served.
@@ -313,7 +321,7 @@ export class DefinitionStep {
         const canRollBack = isLate && isCurable && !isDeployed(definition, previous);
         if (!canRollBack || this.inputs.onFailure === "keep")
             throw this.unfinishedError(
-                `${describeKept(id, outcome)}${canRollBack && !outcome.isUnserved ? KEPT_RISK : ""}`,
+                `${describeKept(id, failure)}${canRollBack && !outcome.isUnserved ? KEPT_RISK : ""}`,
                 state,
                 deployer,
             );
@@ -322,7 +330,7 @@ export class DefinitionStep {
         this.logFor(id)("returns to the previous version");
         const rollback = await deployer.deploy(keepAssignedPorts(previous, failed.definition), failed);
         const outputs = recordRollback(state.outputs, failed.status.version, outcome.failedTask);
-        throw this.unfinishedError(describeRollback(id, outcome, rollback), { ...state, outputs }, deployer);
+        throw this.unfinishedError(describeRollback(id, failure, rollback), { ...state, outputs }, deployer);
     }
 
     /** Under the id of one that a killed run was only going to create, anything else is somebody else's. */

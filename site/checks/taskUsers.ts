@@ -16,7 +16,7 @@ export function listMissingLogins({ authentication, marathon }: SiteConfig): [pa
 /** The details of a warning about tasks that run as `nobody`. */
 export function describeNobody({ taskUsers }: SiteConfig): IssueDetails {
     const change =
-        taskUsers === "separate" ? "remove nobody" : "set taskUsers: separate, and remove nobody where it is named";
+        taskUsers === "separate" ? "remove nobody" : "remove `taskUsers: shared`, and nobody where it is named";
     return { value: "nobody", fix: `${change}; for a running site, see docs/security.md#users-of-tasks` };
 }
 

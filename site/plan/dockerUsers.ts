@@ -4,6 +4,7 @@ import { type Issue, makeIssue } from "../../common/issue";
 import { asObject, type JsonObject, objectsIn, omitKeys } from "../../common/json";
 import { findDeployedDefinition, type StackState } from "../deployed/state";
 import type { SiteConfig } from "../schema";
+import { formatChoices } from "../upgrade/changedDefault";
 import { canSetDockerUser } from "./agentContainers";
 
 type Parameter = { readonly key: string; readonly value: string };
@@ -41,13 +42,11 @@ function remove(definition: JsonObject, { key, value }: Parameter): JsonObject {
     return others.length === parameters.length ? definition : withParameters(definition, others);
 }
 
-/** Without `user` and `taskUsers: separate`, nobody has asked for a user, and most images cannot run as `nobody`. */
+/** With `taskUsers: shared`, only a definition with a `user` gets one, because most images cannot run as `nobody`. */
 const wantsUser = (site: SiteConfig, definition: JsonObject): boolean =>
     lacksUser(definition) && (declaredUser(definition) !== "" || site.taskUsers === "separate");
 
-const formatParameter = ({ key, value }: Parameter): string => `\`{key: ${key}, value: ${value}}\``;
-
-const ACCEPT = `add ${formatParameter(IMAGE_USER_PARAMETER)} to keep the image's user`;
+const formatParameter = ({ key, value }: Parameter): string => `{key: ${key}, value: ${value}}`;
 
 export class DockerUsers {
     /** @param ownSources definitions of a program's own resources, which are only checked here */
@@ -55,46 +54,50 @@ export class DockerUsers {
         private readonly site: SiteConfig,
         private readonly state: StackState | undefined,
         private readonly ownSources: ReadonlySet<string>,
-        private readonly warnings: Issue[],
+        private readonly report: { readonly issues: Issue[]; readonly warnings: Issue[] },
     ) {}
 
-    /** The definition that the server gets. Warns if its tasks will not run as their user. */
+    /** The definition that the server gets. Reports if its tasks will not run as their user. */
     public apply(id: string, definition: JsonObject, source: string): JsonObject {
         if (!wantsUser(this.site, definition)) return remove(definition, IMAGE_USER_PARAMETER);
-        const warning = this.findObstacle(id, definition, source);
-        if (warning === undefined) return add(definition, TASK_USER_PARAMETER);
-        this.warnings.push(warning);
+        const path = `${source}/${fieldOf(definition)}/docker`;
+        const fix = this.findObstacle(definition, source);
+        if (fix !== undefined) {
+            const ignored = "Docker ignores `user` and `taskUsers`, so the tasks run as the image's user, usually root";
+            this.report.warnings.push(makeIssue("DOCKER_USER", path, ignored, { fix }));
+            return definition;
+        }
+        if (!this.isDeployedWithoutUser(id, definition)) return add(definition, TASK_USER_PARAMETER);
+        const isKept = this.state?.keepsDeployed === true || this.state?.isOutdated === true;
+        const effect = fieldOf(definition) === "run" ? "" : " restart the app, and";
+        const message = `has no \`user\` among its \`parameters\`, and is deployed as its image's user, usually root; the default would${effect} run it as a user who may lack access to its files`;
+        const choices = formatChoices(
+            `- ${formatParameter(IMAGE_USER_PARAMETER)}`,
+            `- ${formatParameter(TASK_USER_PARAMETER)}`,
+        );
+        this.report[isKept ? "warnings" : "issues"].push(
+            makeIssue("DOCKER_IMAGE_USER", path, message, { fix: choices }),
+        );
         return definition;
     }
 
-    private findObstacle(id: string, definition: JsonObject, source: string): Issue | undefined {
-        const isJob = fieldOf(definition) === "run";
-        const path = `${source}/${fieldOf(definition)}/docker`;
-        const ignored = "Docker ignores `user` and `taskUsers`, so the tasks run as the image's user, usually root";
-        const taskUser = `add ${formatParameter(TASK_USER_PARAMETER)} to its \`parameters\``;
-        const server = isJob ? this.site.metronome : this.site.marathon;
-        const canSet = canSetDockerUser(this.site) && server?.existing === undefined;
-        if (!canSet) {
-            const accept = this.ownSources.has(source) ? "" : `; or ${ACCEPT}`;
-            const fix = `add \`{key: user, value: "UID:GID"}\` to its \`parameters\`, because this stack does not set up Docker for all of its agents${accept}`;
-            return makeIssue("DOCKER_USER", path, ignored, { fix });
-        }
-        if (this.ownSources.has(source)) return makeIssue("DOCKER_USER", path, ignored, { fix: taskUser });
+    /** @returns what to do instead, if the parameter cannot be added */
+    private findObstacle(definition: JsonObject, source: string): string | undefined {
+        const isOwn = this.ownSources.has(source);
+        const server = fieldOf(definition) === "run" ? this.site.metronome : this.site.marathon;
+        if (canSetDockerUser(this.site) && server?.existing === undefined)
+            return isOwn ? `add \`${formatParameter(TASK_USER_PARAMETER)}\` to its \`parameters\`` : undefined;
+        const accept = isOwn ? "" : `; or add \`${formatParameter(IMAGE_USER_PARAMETER)}\` to keep the image's user`;
+        return `add \`{key: user, value: "UID:GID"}\` to its \`parameters\`, because this stack does not set up Docker for all of its agents${accept}`;
+    }
+
+    /** A new `user` is a decision, and restarts the tasks anyway. */
+    private isDeployedWithoutUser(id: string, definition: JsonObject): boolean {
         const deployed = this.state && findDeployedDefinition(this.state, id, false);
-        // A new `user` is a decision, and restarts the tasks anyway.
-        if (deployed === undefined || !lacksUser(deployed) || declaredUser(deployed) !== declaredUser(definition))
-            return undefined;
-        const effect = isJob ? "" : ", which restarts the app";
-        return makeIssue("DEFAULT_KEPT", path, "keeps running as its image's user, usually root, as it was deployed", {
-            fix: `give its files on the hosts to the declared user, and ${taskUser}${effect}; or ${ACCEPT}`,
-        });
+        return deployed !== undefined && lacksUser(deployed) && declaredUser(deployed) === declaredUser(definition);
     }
 }
 
 /** For the file of a running app or job, so that declaring it changes nothing. */
 export const keepImageUser = (site: SiteConfig, definition: JsonObject): JsonObject =>
     wantsUser(site, definition) ? add(definition, IMAGE_USER_PARAMETER) : definition;
-
-/** For a definition that was planned without the state, which tells whether it keeps its image's user. */
-export const keepLiveUser = (planned: JsonObject, live: JsonObject): JsonObject =>
-    lacksUser(live) ? remove(planned, TASK_USER_PARAMETER) : planned;

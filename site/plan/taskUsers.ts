@@ -26,9 +26,10 @@ export function withPoolUsers(site: SiteConfig, candidates: readonly string[], u
  */
 export function withTaskUsers(parsed: SiteConfig, declared: SiteDeclaration): SiteConfig {
     if (parsed.taskUsers !== "separate") return parsed;
-    const frameworks = structuredClone(parsed.frameworks);
+    const frameworks = { ...parsed.frameworks };
     for (const [principal, framework] of Object.entries(frameworks))
-        if (declared.frameworks?.[principal]?.users === undefined) framework.users = [taskUserOf(principal)];
+        if (declared.frameworks?.[principal]?.users === undefined)
+            frameworks[principal] = { ...framework, users: [taskUserOf(principal)] };
     const used = Object.values(frameworks).flatMap(({ users }) => users);
     return withPoolUsers({ ...parsed, frameworks }, Object.keys(frameworks).map(taskUserOf), used);
 }

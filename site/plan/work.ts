@@ -298,7 +298,7 @@ export function planWork(
     const checkedJobs = checkJobItems(definitions, agents, report, hasOtherAgents(site, "metronome"));
     report.warnings.push(...checkWorkloadTasks(site, agents), ...checkSavedApps(site, items));
     const ownSources = new Set(sources.definitions?.map(({ source }) => source));
-    const dockerUsers = new DockerUsers(site, state, ownSources, report.warnings);
+    const dockerUsers = new DockerUsers(site, state, ownSources, report);
     const withUser = <T extends CheckedItem | CheckedJobItem>(item: T): T => ({
         ...item,
         given: dockerUsers.apply(item.definition.id, item.given, item.source),

@@ -2,9 +2,11 @@
 import type { Finder } from "./changedDefault";
 import { findMesosDefaults } from "./mesos";
 import { findServerDefaults } from "./servers";
+import { findSharedUsers } from "./taskUsers";
 
 export const finders: readonly Finder[] = [
     // One for each file of this folder.
     findMesosDefaults,
     findServerDefaults,
+    findSharedUsers,
 ];

@@ -78,7 +78,6 @@ const many = (count, more) =>
         cmd: "exec sleep 3600",
         cpus: 0.005,
         mem: 4,
-        user: "nobody",
         ...more,
     }));
 

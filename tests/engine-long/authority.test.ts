@@ -15,7 +15,7 @@ function up(...args: string[]): { text: string; done: string[] } {
 beforeAll(() => {
     stack = new Stack({
         ...siteOf("lab/Pulumi.lab.yaml"),
-        frameworks: { marathon: { roles: ["services"], users: ["nobody"] } },
+        frameworks: { marathon: { roles: ["services"] } },
         marathon: { members: ["bm[1-2]"], tls: { issuer: "site" }, package: { name: "marathon" } },
         discovery: { hosts: ["bm3"] },
     });

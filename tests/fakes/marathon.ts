@@ -47,7 +47,7 @@ export class FakeMarathon {
             abdicate: () => undefined,
             info: () => ({
                 version: facts.version ?? "1.11.24",
-                marathon_config: { mesos_role: facts.role, features: [...facts.features] },
+                marathon_config: { mesos_role: facts.role, mesos_user: "task-marathon", features: [...facts.features] },
             }),
         });
         this.server = createApiServer(this.answer, credentials);

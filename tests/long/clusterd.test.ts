@@ -99,7 +99,7 @@ async function rebootAfter(host: string, command: string): Promise<void> {
         expect(await up()).toContain(`${LAST}: ran a test task`);
         await healthy();
         expect(await agentIds()).toEqual(ids);
-        expect(await mustVerb("exec", "web", "--", "id", "-un")).toBe("nobody\n");
+        expect(await mustVerb("exec", "web", "--", "id", "-un")).toBe("task-marathon\n");
         for (const host of HOSTS)
             expect(await on(host, "dpkg -S /usr/libexec/mesos/mesos-executor")).toContain(`${clusterd.package}:`);
         await up("--refresh", "--expect-no-changes");

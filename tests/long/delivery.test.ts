@@ -143,7 +143,7 @@ function addChain(site: Site, host: string, backup: object): void {
 }
 
 const pushTag = (host: string, tag: string): Promise<string> =>
-    on(host, `cd ${UPSTREAM}/greeting && runuser -u nobody -- env HOME=/ git tag ${tag}`);
+    on(host, `cd ${UPSTREAM}/greeting && runuser -u mesos-store -- env HOME=/ git tag ${tag}`);
 
 /** The version of `greeting` in the tarball that a user downloads. */
 const readLatest = async (): Promise<string> =>

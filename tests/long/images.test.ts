@@ -57,7 +57,6 @@ test("one up runs the image with its own command, as the app's user, behind the 
         id: "/e2e/image",
         cpus: 0.1,
         mem: 64,
-        user: "nobody",
         constraints: [["hostname", "CLUSTER", PULLING_HOST]],
         container: { type: "MESOS", docker: { image: await registry.pushImage("site/web", "from the image") } },
         portDefinitions: [{ port: 0 }],
@@ -85,7 +84,6 @@ test("the preview and `why` name an OCI image as the cause, and its converted co
             id: "/e2e/oci",
             cpus: 0.1,
             mem: 64,
-            user: "nobody",
             constraints: [["hostname", "CLUSTER", PULLING_HOST]],
             container: { type: "MESOS", docker: { image } },
         });

@@ -27,7 +27,7 @@ import {
 const declareWork = (change: (site: Site) => unknown = () => undefined, timeoutSec?: number): void =>
     declareServices({ timeoutSec }, (site) => {
         Object.assign(site["marathon"] as object, { onFailure: "keep" });
-        (site["frameworks"] as Record<string, object>)["metronome"] = { roles: ["jobs"], users: ["nobody"] };
+        (site["frameworks"] as Record<string, object>)["metronome"] = { roles: ["jobs"] };
         delete (site["metronome"] as { principal?: string }).principal;
         change(site);
     });
@@ -136,7 +136,7 @@ describe("changes that would lose a volume", () => {
 });
 
 describe("changes that fail half-way", () => {
-    const app = (cmd: string): object => ({ id: "/e2e/one", cmd, cpus: 0.1, mem: 32, user: "nobody" });
+    const app = (cmd: string): object => ({ id: "/e2e/one", cmd, cpus: 0.1, mem: 32 });
 
     test("an agent that does not start with a new flag starts again with the former file", async () => {
         declareWork((site) => {
@@ -198,7 +198,7 @@ describe("agents that cannot do their job", () => {
             Object.assign(site.pools["build"] ?? {}, fields);
         });
 
-    const app = { cpus: 0.3, mem: 64, user: "nobody", constraints: [["hostname", "IS", FIRST]] };
+    const app = { cpus: 0.3, mem: 64, constraints: [["hostname", "IS", FIRST]] };
 
     test("an app's output is rotated, and stays below its disk", async () => {
         const cmd = "sleep 4; for i in $(seq 20); do seq 400000; sleep 1; done; echo finished; exec sleep 9000";
@@ -215,7 +215,7 @@ describe("agents that cannot do their job", () => {
             FIRST,
             `cd /var/lib/mesos/agent/slaves/*/frameworks/*/executors/${task?.id ?? ""}/runs/latest; stat -c '%n %s %U' stdout.*`,
         );
-        expect(sizes).toBe([1, 2, 3].map((number) => `stdout.${number} 2097152 nobody\n`).join(""));
+        expect(sizes).toBe([1, 2, 3].map((number) => `stdout.${number} 2097152 task-marathon\n`).join(""));
         expect(await listRunning("chatty")).toMatchObject([{ id: task?.id }]);
     });
 
@@ -269,7 +269,6 @@ describe("agents that cannot do their job", () => {
             write("apps", "boxed", {
                 ...app,
                 id: "/boxed",
-                user: "root",
                 cmd,
                 container: { type: "DOCKER", docker: { image: used } },
             });

@@ -90,8 +90,8 @@ const systemctl = (verb: "start" | "stop", ...places: (readonly [host: string, u
     Promise.all(places.map(([host, unit]) => on(host, `systemctl ${verb} ${unit}`)));
 
 test("a healthy site is quiet; what fails is told, all of it; what is mended falls silent", async () => {
-    write("apps", "sleeper", { id: "/e2e/sleeper", cmd: "exec sleep 86400", cpus: 0.1, mem: 32, user: "nobody" });
-    write("jobs", "tick", { id: "e2e-tick", run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0, user: "nobody" } });
+    write("apps", "sleeper", { id: "/e2e/sleeper", cmd: "exec sleep 86400", cpus: 0.1, mem: 32 });
+    write("jobs", "tick", { id: "e2e-tick", run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0 } });
     declareSite();
     await up();
     await marathonPassword();
@@ -119,7 +119,7 @@ test("a healthy site is quiet; what fails is told, all of it; what is mended fal
         [METRONOME_HOST, "metronome"],
     ] as const;
     await framework.launch("fails", A2, "sleep 3; exit 1");
-    await changeMarathon("/v2/apps//e2e/stuck", "PUT", { cmd: "true", cpus: 100, mem: 32, user: "nobody" });
+    await changeMarathon("/v2/apps//e2e/stuck", "PUT", { cmd: "true", cpus: 100, mem: 32 });
     await fires("AppNotServing", "TasksFailing");
     await changeMarathon("/v2/apps//e2e/stuck?force=true", "DELETE");
     await systemctl("stop", ...broken, ...marathon);
@@ -173,7 +173,7 @@ test("an app that is healthy, but answers with server errors, raises an alert", 
 
 test("a scheduled job that fails raises an alert, and so does one that cannot start", async () => {
     const schedules = [{ id: "often", cron: "* * * * *", concurrencyPolicy: "FORBID" }];
-    const run = { cpus: 0.1, mem: 32, disk: 0, user: "nobody" };
+    const run = { cpus: 0.1, mem: 32, disk: 0 };
     write("jobs", "fails", { id: "e2e-fails", run: { ...run, cmd: "false" }, schedules });
     // Its first run is in the way of the next ones, until the test lets it end.
     const cmd = `for _ in $(seq 900); do test -e ${RELEASE_FILE} || sleep 1; done`;

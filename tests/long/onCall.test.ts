@@ -14,7 +14,7 @@ const [, , PINNED] = AGENTS;
 const [, , MANAGER] = QUORUM;
 /** While it exists on a host, the work that looks for it fails. Not in /tmp, which services have for themselves. */
 const BROKEN = "/srv/e2e-broken";
-const small = { cpus: 0.05, mem: 32, user: "nobody" };
+const small = { cpus: 0.05, mem: 32 };
 
 const onAgents = (command: string): Promise<unknown> => Promise.all(AGENTS.map((host) => on(host, command)));
 
@@ -42,7 +42,7 @@ function declareSite(): void {
         exec: { command: { shell: `echo I am ${name}; exec sleep 100000` } },
         resources: { cpus: 0.05, mem: 32 },
     });
-    write("apps", "pair", { id: "/e2e/pair", user: "nobody", containers: [container("left"), container("right")] });
+    write("apps", "pair", { id: "/e2e/pair", containers: [container("left"), container("right")] });
     const job = (id: string, cmd: string): object => ({ id, run: { cmd, disk: 0, ...small } });
     write(
         "jobs",
@@ -56,7 +56,7 @@ function declareSite(): void {
             monitoring: { ...watched.monitoring, everySec: 2, alerts: { forSec: 2, failedTasks: 1000 } },
         });
         Object.assign(site.masters, { agentPingTimeoutSec: 5, maxAgentPingTimeouts: 5 });
-        (site["frameworks"] as Record<string, unknown>)["workqueue"] = { roles: ["workqueue"], users: ["nobody"] };
+        (site["frameworks"] as Record<string, unknown>)["workqueue"] = { roles: ["workqueue"] };
         for (const pool of Object.values(site.pools)) pool["packages"] = ["coop-computing-tools"];
         const command = `if [ -e ${BROKEN} ]; then no-such-program; else echo {seed} {events} >{output}; fi`;
         site["workloads"] = {
@@ -185,7 +185,7 @@ test("exec: in an app and in a pod's container, with the exit status and a termi
     const script = 'id -un; ls up; echo "$MARATHON_APP_ID $0"; exit 7';
     expect(await tryVerb("exec", "talker", "--", "sh", "-c", script, "it's $one")).toMatchObject({
         code: 7,
-        stdout: "nobody\nup\n/e2e/talker it's $one\n",
+        stdout: "task-marathon\nup\n/e2e/talker it's $one\n",
     });
     expect(await tryVerb("exec", "talker", "-t", "--", "test", "-t", "0")).toMatchObject({ code: 0 });
     expect(await tryVerb("exec", "pair", "--", "true")).toMatchObject({
@@ -229,7 +229,7 @@ test("a restart that fails keeps the old instance, and an app without an instanc
     expect((await listRunning("talker")).map(({ id }) => id)).not.toContain(before[0]?.id);
     await on(
         PINNED,
-        `touch ${BROKEN}; for pid in $(pgrep -u nobody -f '^(/bin/)?sh -c echo warming'); do kill -9 $pid; done`,
+        `touch ${BROKEN}; for pid in $(pgrep -u task-marathon -f '^(/bin/)?sh -c echo warming'); do kill -9 $pid; done`,
     );
     await untilProblems((problems) => problems.includes("app /e2e/talker: 0 of 1 instance healthy"));
     const answer = await eventually("why names the exit status", async () => {

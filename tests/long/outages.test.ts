@@ -200,7 +200,6 @@ describe("a third of the hosts", () => {
         cpus,
         mem: 64,
         instances: INSTANCES,
-        user: "nobody",
         portDefinitions: [{ port: 0 }],
         healthChecks: [
             { protocol: "HTTP", path: "/", gracePeriodSeconds: 5, intervalSeconds: 2, maxConsecutiveFailures: 0 },

@@ -34,7 +34,6 @@ function write(check = "true"): void {
         cmd: `exec sleep ${check === "true" ? 77771 : 77772}`,
         cpus: 0.1,
         mem: 32,
-        user: "nobody",
         constraints: [["hostname", "IS", THIRD]],
         healthChecks,
     };

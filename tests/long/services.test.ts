@@ -27,7 +27,6 @@ const server = {
     cpus: 0.1,
     mem: 64,
     instances: 2,
-    user: "nobody",
     portDefinitions: [{ port: 0 }],
     healthChecks: [
         { protocol: "HTTP", path: "/", gracePeriodSeconds: 5, intervalSeconds: 1, maxConsecutiveFailures: 0 },
@@ -40,7 +39,7 @@ test("one up installs them, in order, and runs what is declared on them", async 
     write("apps", "server", server);
     write("jobs", "tick", {
         id: "e2e-tick",
-        run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0, user: "nobody" },
+        run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0 },
         schedules: [{ id: "minutely", cron: "* * * * *" }],
     });
     declareServices();
@@ -105,7 +104,7 @@ async function reservedOn(host: string): Promise<Record<string, number>> {
 }
 
 test("after a change of their source, two dependent jobs both run", async () => {
-    const run = { cmd: "true", cpus: 0.1, mem: 32, disk: 0, user: "nobody" };
+    const run = { cmd: "true", cpus: 0.1, mem: 32, disk: 0 };
     const dependents = ["e2e-left", "e2e-right"];
     write("jobs", "tick", { id: "e2e-tick", run });
     // Without its option, the stand-in is the last version, the only one with dependencies.

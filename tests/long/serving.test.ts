@@ -43,7 +43,6 @@ test("a service of four is reached by both load balancers, and by name", async (
     write("apps", "web", web("v1"));
     write("apps", "duo", {
         id: "/e2e/duo",
-        user: "nobody",
         containers: ["a", "b"].map((name) => ({
             name,
             resources: { cpus: 0.05, mem: 16 },
@@ -52,7 +51,7 @@ test("a service of four is reached by both load balancers, and by name", async (
     });
     write("jobs", "tick", {
         id: "e2e-tick",
-        run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0, user: "nobody" },
+        run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0 },
         schedules: [{ id: "daily", cron: "0 4 * * *" }],
     });
     declareAll();
@@ -232,7 +231,6 @@ describe("updates that Marathon alone would get wrong", () => {
         env: { V: version },
         cpus: 0.05,
         mem: 32,
-        user: "root",
         healthChecks: [check],
         ...more,
     });
@@ -246,7 +244,7 @@ describe("updates that Marathon alone would get wrong", () => {
         write("apps", "db", plain("db", version, database));
         const shell = version === "bad" ? "exit 3" : `echo ${version}; exec sleep 3600`;
         const container = { name: "a", resources: { cpus: 0.05, mem: 32 }, exec: { command: { shell } } };
-        write("apps", "solo", { id: "/e2e/solo", user: "nobody", containers: [container] });
+        write("apps", "solo", { id: "/e2e/solo", containers: [container] });
     }
 
     test("a slow start fails no request", async () => {

@@ -42,7 +42,7 @@ function declareProductions(both: boolean): void {
         const first = { ...(productions?.["e2e"] as object), ...endless };
         const second = { ...first, port: 9125, statusPort: 9182, seed: 100_000 };
         const roles = { steady: "production-e2e", urgent: "production-urgent" };
-        (site["frameworks"] as Record<string, unknown>)["workqueue"] = { roles: Object.keys(roles), users: ["nobody"] };
+        (site["frameworks"] as Record<string, unknown>)["workqueue"] = { roles: Object.keys(roles) };
         site["weights"] = { urgent: WEIGHT };
         site["workloads"] = {
             workQueue: { ...workQueue, sizes: [SMALL], ceiling: {}, roles, lifeSec: LIFE },

@@ -37,9 +37,9 @@ config:
     metronome: {members: [hy1], package: {name: metronome-stand-in}, program: /usr/bin/metronome-stand-in}
     monitoring: {hosts: [hy2]}
     frameworks:
-      marathon: {roles: [services], users: [nobody]}
-      metronome: {roles: [jobs], users: [nobody]}
-      workqueue: {roles: [workqueue], users: [nobody]}
+      marathon: {roles: [services]}
+      metronome: {roles: [jobs]}
+      workqueue: {roles: [workqueue]}
     workloads:
       workQueue:
         catalog: {hosts: [hy1]}

@@ -128,7 +128,7 @@ describe("with a zone that is disabled", () => {
                 burst: { ...burst, hosts: ["zn[1-8]"], packages: [], autoscale, setup },
                 small: { hosts: ["fixed"], resources: { cpus: 0.05, memMiB: 64, diskMiB: 64 }, systemdSupport: false },
             },
-            frameworks: { marathon: { roles: ["services"], users: ["nobody"] } },
+            frameworks: { marathon: { roles: ["services"] } },
             loadBalancer: { hosts: ["hy1"] },
             apps: ["zones"],
         });

@@ -38,7 +38,7 @@ function declareIn(cloud: string): void {
             zookeeper: { ...site.zookeeper, members: { os1: 1 } },
             masters: { ...site.masters, members: ["os1"] },
             pools: { virtual: { ...pools["virtual"], hosts: ["vm1"] }, metal: { ...pools["metal"], hosts: ["hy1"] } },
-            frameworks: { marathon: { roles: ["services"], users: ["nobody", "root", "postgres"] } },
+            frameworks: { marathon: { roles: ["services"], users: ["task-marathon", "postgres"] } },
             marathon: { members: ["os1"], ...schedulerSource("marathon") },
             apps: ["e2e-apps"],
             backup,

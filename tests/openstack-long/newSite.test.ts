@@ -44,7 +44,6 @@ test("init and up give a hybrid site with three masters that serves an app", asy
         distribution: { kind: "apt", package: "mesos" },
         "pools.virtual.systemdSupport": false,
         "pools.work.systemdSupport": false,
-        "frameworks.marathon.users": ["nobody"],
         marathon: {
             members: ["mesos1"],
             package: { name: "marathon-stand-in" },

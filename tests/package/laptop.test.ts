@@ -37,8 +37,8 @@ const NOW = ["--yes", "--skip-preview", "--suppress-outputs"];
             ssh,
             hosts: { ...base.hosts, [BASTION]: { kind: "bareMetal", address: addressOf(BASTION), zone: "zone-a" } },
             frameworks: {
-                marathon: { roles: ["services"], users: ["nobody"] },
-                metronome: { roles: ["jobs"], users: ["nobody"] },
+                marathon: { roles: ["services"] },
+                metronome: { roles: ["jobs"] },
             },
             marathon: { members: QUORUM.slice(0, 2), ...schedulerSource("marathon") },
             metronome: { members: QUORUM.slice(2), ...schedulerSource("metronome") },
@@ -51,7 +51,7 @@ const NOW = ["--yes", "--skip-preview", "--suppress-outputs"];
         const stack = parseDocument(readFileSync(join(laptop.folder, "Pulumi.site.yaml"), "utf8"));
         stack.setIn(["config", "pulumi-mesos:site"], site);
         laptop.write("my site/Pulumi.site.yaml", stack.toString());
-        const small = { cpus: 0.1, mem: 32, user: "nobody" };
+        const small = { cpus: 0.1, mem: 32 };
         laptop.write(
             "my site/apps/web.json",
             JSON.stringify({ id: "/web", cmd: `echo serving; exec sleep ${cpus}0000`, ...small }),

@@ -80,7 +80,7 @@ const awaitLatest = (tag: string): Promise<true> =>
 const pushTag = (tag: string, greeting: string): Promise<string> =>
     on(
         STORE,
-        "runuser -u nobody -- env HOME=/ sh -e",
+        "runuser -u mesos-store -- env HOME=/ sh -e",
         `cd ${UPSTREAM}/greeting; echo ${greeting} >greeting.txt
         git -c user.name=e2e -c user.email=e2e@localhost commit --allow-empty -qam ${tag}; git tag ${tag}`,
     );

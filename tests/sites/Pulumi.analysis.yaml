@@ -4,7 +4,6 @@ config:
   pulumi-mesos:site:
     cluster: physics
     distribution: {kind: apt, repository: "deb https://repo.example.org/mesos ./", key: "https://repo.example.org/key.asc"}
-    taskUsers: separate
     hosts:
       "mesos[1-3]": {kind: bareMetal, address: "10.0.0.[1-3]", zone: [rack-a, rack-b, rack-c]}
       login1: {kind: bareMetal, address: 10.0.0.11, zone: rack-a}

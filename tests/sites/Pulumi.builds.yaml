@@ -23,7 +23,6 @@ config:
         hosts: ["arm[01-02]"]
         attributes: {architecture: slc9_aarch64}
         resources: {cpus: 32, memMiB: 120000, diskMiB: 900000}
-    taskUsers: separate
     frameworks:
       marathon: {roles: [services]}
       metronome: {roles: [builds]}

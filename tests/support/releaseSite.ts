@@ -36,7 +36,6 @@ export const releaseSite = (changes: Tree = {}): Tree =>
                 resources: { cpus: 64, memMiB: 128_000, diskMiB: 600_000 },
             },
         },
-        taskUsers: "separate",
         frameworks: {
             marathon: { roles: ["services"] },
             metronome: { roles: ["builds"] },

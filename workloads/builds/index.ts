@@ -6,6 +6,7 @@ import type { SiteConfig } from "../../site/schema";
 import type { Needs } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
 import { listBuildAlerts, planUnattendedBuilds } from "./alerts";
+import { findSharedStore } from "./changedDefaults";
 import { checkBuilds } from "./checks/builds";
 import { checkChains } from "./checks/chains";
 import { checkBuildUsers } from "./checks/definitions";
@@ -158,6 +159,7 @@ export const builds: Workload = {
     title: "release builds",
     fields: buildsFields,
     complete: withBuildUsers,
+    findChangedDefaults: findSharedStore,
     rehearsal: { builds: buildsClasses },
     listNeeds,
     check(input, report) {

@@ -20,7 +20,7 @@ const storeSchema = z
         host: nonEmptyText("Agent that runs the store and keeps its packages. Use a host with `protect: true`."),
         dir: absolutePath("Folder for packages, sources and results, on a data volume or on the host's own disk."),
         user: nonEmptyText(
-            "System user of the store. Default: `mesos-store` with `taskUsers: separate`, otherwise the user of the builds.",
+            "System user of the store. Default: `mesos-store`; the user of the builds with `taskUsers: shared`.",
         ).optional(),
         port: tcpPort("of the store's rsync server, for downloads and for the builders' uploads", 8730),
         gitPort: tcpPort("of the mirror of the sources", 9418),
@@ -141,8 +141,11 @@ const checkSchema = releaseSchema
 const buildsSchema = z
     .strictObject({
         user: nonEmptyText(
-            "System user of the builds. The pools must create it, and the launcher's principal must allow it. With `taskUsers: separate`, the default is `mesos-build`, which needs neither.",
-        ).default("nobody"),
+            "System user of the builds. The pools must create one that you name. Default: `mesos-build`; `nobody` with `taskUsers: shared`.",
+        )
+            .default("nobody")
+            // `withBuildUsers` replaces it, so editors and the reference must not show it.
+            .meta({ default: undefined }),
         launcher: z
             .enum(["metronome", "store"])
             .optional()

@@ -50,3 +50,7 @@ export function isAtLeast({ version = "" }: MarathonFacts, major: number, minor:
     const [serverMajor, serverMinor] = [Number(match[1]), Number(match[2])];
     return serverMajor > major || (serverMajor === major && serverMinor >= minor);
 }
+
+/** The user of tasks that name none, from the answer to `GET /v2/info`. @returns "" if it does not tell */
+export const readDefaultUser = (info: unknown): string =>
+    asString(asObject(asObject(info)["marathon_config"])["mesos_user"]);

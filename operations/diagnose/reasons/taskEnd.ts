@@ -17,6 +17,8 @@ export interface TaskEnd {
     readonly time: string | number;
     /** Size of its standard output and error. @default - it was not measured */
     readonly outputMiB?: number;
+    /** If `up` has given its container a user. @default - it has not */
+    readonly userAdvice?: string | undefined;
 }
 
 interface Cause {
@@ -143,12 +145,13 @@ export function explainEnd(subject: string, end: TaskEnd, memMiB: number, name: 
     const { state, host, time, message } = end;
     const where = host === "" ? "" : ` on ${host}`;
     const when = formatMoment(time);
+    const task = end.taskId === undefined ? name : shortenTaskId(end.taskId);
+    const fix = cause?.fix ?? `\`pulumi-mesos logs ${task} --stderr\` shows its output`;
+    const isOwnExit = exitStatusOf(message) !== undefined && !isKilled(message);
     return {
         code: "failure",
         text: `${subject} ${stateWords[state] ?? "was lost"}${where}${when === "" ? "" : ` at ${when}`}: ${describeEnd(end, cause)}.`,
         evidence: message === "" ? [] : [`${state}: ${message}`],
-        fix:
-            cause?.fix ??
-            `\`pulumi-mesos logs ${end.taskId === undefined ? name : shortenTaskId(end.taskId)} --stderr\` shows its output`,
+        fix: isOwnExit && end.userAdvice !== undefined ? `${fix}; ${end.userAdvice}` : fix,
     };
 }

@@ -43,7 +43,9 @@ export async function placeUpstream(host = STORE): Promise<void> {
         const packed = execFileSync("tar", ["-C", dir, "-cz", "."]).toString("base64");
         await on(
             host,
-            `mkdir -p ${UPSTREAM} && base64 -d | tar -C ${UPSTREAM} -xz && chown -R nobody ${UPSTREAM}`,
+            // Git reads only repositories of its own user, which is that of the store.
+            `id mesos-store || useradd --system mesos-store
+            mkdir -p ${UPSTREAM} && base64 -d | tar -C ${UPSTREAM} -xz && chown -R mesos-store ${UPSTREAM}`,
             packed,
         );
     } finally {

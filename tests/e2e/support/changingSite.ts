@@ -20,7 +20,6 @@ const web = (version: string) => ({
     cpus: 0.1,
     mem: 64,
     instances: WEB_INSTANCES,
-    user: "nobody",
     constraints: [["type", "LIKE", "build"]],
     portDefinitions: [{ port: 0 }],
     healthChecks: [
@@ -42,12 +41,11 @@ const database = {
     cmd: "test -e data/rows || cat /proc/sys/kernel/random/uuid >data/rows; sync; exec sleep 100000",
     cpus: 0.1,
     mem: 32,
-    user: "root",
     constraints: [["type", "LIKE", "relval"]],
     container: { type: "MESOS", volumes: [{ containerPath: "data", mode: "RW", persistent: { size: 10 } }] },
 };
 
-const job = (id: string) => ({ id, run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0, user: "nobody" } });
+const job = (id: string) => ({ id, run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0 } });
 
 export class ChangingSite {
     /** Marathon is on the first two, Metronome on the third. The first one is never replaced: the tests find the leader through it. */

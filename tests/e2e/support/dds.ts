@@ -76,7 +76,7 @@ export interface Wish {
 }
 
 export function addSession(site: Site, { agents, replacements = 20 }: Wish): void {
-    (site["frameworks"] as Record<string, unknown>)["dds"] = { roles: ["dds"], users: ["nobody"] };
+    (site["frameworks"] as Record<string, unknown>)["dds"] = { roles: ["dds"] };
     site["workloads"] = {
         dds: {
             members: [...INSTANCES],

@@ -160,8 +160,8 @@ function describeSite(backup: object): object {
             data: { ...pool, hosts: [VICTIM], dataDir: "/data/mesos", packages: [...pool.packages, ...TOOLS] },
         },
         frameworks: {
-            marathon: { roles: ["services"], users: ["nobody", "root"] },
-            workqueue: { roles: ["workqueue"], users: ["nobody"] },
+            marathon: { roles: ["services"] },
+            workqueue: { roles: ["workqueue"] },
         },
         marathon: { members: [HEAD], ...schedulerSource("marathon") },
         metronome: {

@@ -23,7 +23,7 @@ export function removeStateBackups(): void {
     for (const name of readdirSync(store)) if (name.endsWith("-pulumi")) rmSync(join(store, name), { recursive: true });
 }
 
-const small = { cpus: 0.05, mem: 32, user: "nobody" };
+const small = { cpus: 0.05, mem: 32 };
 
 export const sleeper = (name: string): object => ({ id: `/e2e/${name}`, cmd: "exec sleep 86400", ...small });
 
@@ -61,7 +61,7 @@ export async function readVolumes(hosts: readonly string[] = AGENTS): Promise<st
 
 /** The processes of the apps and jobs in this file, as "HOST PID". */
 export async function listSleepers(hosts: readonly string[] = AGENTS): Promise<string[]> {
-    const list = (host: string) => on(host, `pgrep -u nobody -x sleep | sed 's/^/${host} /'`);
+    const list = (host: string) => on(host, `pgrep -u task-marathon -x sleep | sed 's/^/${host} /'`);
     return (await Promise.all(hosts.map(list))).join("").split("\n").filter(Boolean).sort();
 }
 

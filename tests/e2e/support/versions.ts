@@ -46,7 +46,6 @@ export const web = (version: string, more: object = {}): object => ({
     cpus: 0.05,
     mem: 32,
     instances: 4,
-    user: "nobody",
     portDefinitions: [{ port: 0 }],
     taskKillGracePeriodSeconds: 8,
     labels: { HAPROXY_GROUP: "external", HAPROXY_0_VHOST: "web.example.org" },
@@ -66,7 +65,7 @@ export const web = (version: string, more: object = {}): object => ({
 /** Declares a version of the app, and a job beside it. */
 export function writeServed(version: string): void {
     write("apps", "web", web(version));
-    write("jobs", "tick", { id: "e2e-tick", run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0, user: "nobody" } });
+    write("jobs", "tick", { id: "e2e-tick", run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0 } });
 }
 
 /** Declares the site with Marathon, Metronome and both load balancers. */

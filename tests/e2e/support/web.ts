@@ -32,13 +32,12 @@ export function writeWeb(instances = 4, fields: object = {}): void {
         cpus: 0.05,
         mem: 32,
         instances,
-        user: "nobody",
         portDefinitions: [{ port: 0 }],
         labels: { HAPROXY_GROUP: "external", HAPROXY_0_VHOST: "web.example.org" },
         healthChecks: [{ protocol: "HTTP", path: "/", gracePeriodSeconds: 10, intervalSeconds: 2, timeoutSeconds: 2 }],
         ...fields,
     });
-    write("jobs", "tick", { id: "e2e-tick", run: { cmd: "echo tick", cpus: 0.1, mem: 32, disk: 0, user: "nobody" } });
+    write("jobs", "tick", { id: "e2e-tick", run: { cmd: "echo tick", cpus: 0.1, mem: 32, disk: 0 } });
 }
 
 const targets: readonly Target[] = SERVERS.map((host) => ({

@@ -33,7 +33,7 @@ export async function placeSources(): Promise<void> {
 
 /** @param jobs of the production: each takes {@link SEC} at least */
 export function addWork(site: Site, jobs: number, workers = 5): void {
-    (site["frameworks"] as Record<string, unknown>)["workqueue"] = { roles: ["workqueue"], users: ["nobody"] };
+    (site["frameworks"] as Record<string, unknown>)["workqueue"] = { roles: ["workqueue"] };
     for (const pool of Object.values(site.pools)) {
         pool["packages"] = ["coop-computing-tools"];
     }

@@ -1,4 +1,4 @@
-/** Who gets in, on a site whose builds ran as `nobody` and then get users of their own. */
+/** Who gets in, on a site with builds. */
 import { OPEN_ACL } from "../../../clients/zookeeper/acl";
 import { ERROR_CODE } from "../../../clients/zookeeper/errors";
 import { addBuilds, awaitMirror, built, STORE } from "../../e2e/support/builds";
@@ -22,10 +22,9 @@ const mayRun = async (host: string, user: string, command: string): Promise<bool
 const reaches = (host: string, user: string, address = addressOf(SERVER)): Promise<boolean> =>
     mayRun(host, user, `curl -fsm 10 http://${address}:9180/ping`);
 
-export function separateUsers(site: Site): void {
+export function restrictAccess(site: Site): void {
     addBuilds(site);
     Object.assign(site, {
-        taskUsers: "separate",
         secrets: { generations: { "builds-password": 2, "zookeeper-digest": 2, "metronome-zookeeper": 2 } },
     });
     Object.assign(site["metronome"] as object, {
@@ -49,10 +48,9 @@ export function testAccess(): void {
         expect(await reaches(QUORUM[0], "nobody")).toBe(true);
     });
 
-    test("with users of their own, store and builds keep their data, and other tasks cannot touch it", async () => {
-        declare(separateUsers);
+    test("other tasks cannot touch the data of store and builds", async () => {
+        declare(restrictAccess);
         await up();
-        await on(STORE, "chown -R mesos-store /srv/e2e-upstream");
         await awaitMirror();
         const { state, packages, host } = await built("good");
         expect([state, ...packages.map(({ reused }) => reused)]).toEqual(["published", true, true, true]);

@@ -4,7 +4,7 @@ import { buildNow, published, STORE, storeStatus } from "../../e2e/support/build
 import { addressOf, on } from "../../e2e/support/hosts";
 import { declare, preview, pulumi, up } from "../../e2e/support/stack";
 import { eventually } from "../../e2e/support/steps";
-import { separateUsers } from "./access";
+import { restrictAccess } from "./access";
 
 const forge = new PullForge();
 const THIS_MACHINE = addressOf(STORE).replace(/\d+$/, "1");
@@ -39,7 +39,7 @@ export function testPullChecks(): void {
         const before = await published();
         const api = await forge.start(THIS_MACHINE);
         declare((site) => {
-            separateUsers(site);
+            restrictAccess(site);
             const greeting = {
                 ...{
                     source: "greeting",

@@ -45,7 +45,7 @@ function declare(stack: string, places: Readonly<Record<string, string>>): void 
         zookeeper: { members: { [head]: 1 }, heapMiB: 128 },
         masters: { members: [head], tls: { mode: "required" } },
         pools: { all: { ...pools["build"], hosts: agents } },
-        frameworks: { marathon: { roles: ["services"], users: ["nobody", "root", "postgres"] } },
+        frameworks: { marathon: { roles: ["services"], users: ["task-marathon", "postgres"] } },
         marathon: { members: [head], ...schedulerSource("marathon"), tls: { issuer: "site" } },
         metronome: { members: [head], ...schedulerSource("metronome"), principal: "marathon" },
         quotas: { services: { limits: { cpus: 2 } } },
@@ -68,7 +68,7 @@ export function testDatabase(): void {
         write("jobs", "tick", { ...job("tick", "touch /tmp/ticked"), schedules: [{ id: "often", cron: "* * * * *" }] });
         declare("shop", OLD);
         await createShop();
-        await on(OLD.db, `install -d -o nobody -m 750 ${PAGES}; echo welcome >${PAGES}/index; ${CREATE_ROWS}`);
+        await on(OLD.db, `install -d -o task-marathon -m 750 ${PAGES}; echo welcome >${PAGES}/index; ${CREATE_ROWS}`);
         expect(await run("shop", "status", 1)).toContain("backup of data db: no backup yet");
         await run("shop", "backup");
         expect(await run("shop", "status")).toMatch(/data db [\d.]+ h old/);

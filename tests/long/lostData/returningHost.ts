@@ -30,7 +30,7 @@ function declare(stack: string, head: string, agents: readonly string[]): void {
         zookeeper: { members: { [head]: 1 }, heapMiB: 128 },
         masters: { members: [head] },
         pools: { all: { ...pools["build"], hosts: agents } },
-        frameworks: { marathon: { roles: ["services"], users: ["nobody"] } },
+        frameworks: { marathon: { roles: ["services"] } },
         marathon: { members: [head], ...schedulerSource("marathon") },
         loadBalancer: { hosts: names.slice(0, 2), sharedAddress: SHARED_ADDRESS },
     });
@@ -58,7 +58,7 @@ export function testReturningHost(): void {
         backup = await setUpStore({ db: { app: "/db", pool: "all" } });
         await on(STORE, "command -v curl || (apt-get update -q && apt-get install -qy curl)");
         write("apps", "db", {
-            ...{ id: "/db", user: "nobody", instances: 2, cpus: 0.2, mem: 96 },
+            ...{ id: "/db", instances: 2, cpus: 0.2, mem: 96 },
             cmd: "test -f data/rows || printf A >data/rows; exec python3 -m http.server $PORT0 -d data",
             constraints: [["hostname", "UNIQUE"]],
             portDefinitions: [{ name: "http", port: 0 }],

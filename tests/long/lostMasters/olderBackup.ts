@@ -52,7 +52,6 @@ const execCheck = { exec: { command: { shell: "true" } }, intervalSeconds: 5, ti
 
 const pod = {
     id: "/e2e/pod",
-    user: "nobody",
     containers: [
         {
             name: "main",
@@ -116,7 +115,7 @@ export function testOlderBackup(): void {
         await lose(...QUORUM);
         await on(
             SURVIVOR,
-            "for p in $(pgrep -u nobody -x sleep); do if grep -qa e2e/crashed /proc/$p/environ; then kill $p; fi; done",
+            "for p in $(pgrep -u task-marathon -x sleep); do if grep -qa e2e/crashed /proc/$p/environ; then kill $p; fi; done",
         );
 
         expect(await refused(...restoreArguments())).toContain(
@@ -173,7 +172,7 @@ export function testOlderBackup(): void {
     test("Pulumi's state lost too, and an agent down: the restore asks for it, and starts no old version", async () => {
         removeDefinition("apps", "pod");
         await up();
-        declareSite({ services: 3 }, { newcomer: { roles: ["tests"], users: ["nobody"] } });
+        declareSite({ services: 3 }, { newcomer: { roles: ["tests"] } });
         await lose(...QUORUM);
         await forgetStack();
         removeStateBackups();

@@ -160,9 +160,7 @@ export function testRestores(): void {
         await lose(...HOSTS);
         await forgetStack();
         // The repository lacks the adopted secrets, and has a principal that was never deployed.
-        changeCommitted((site) =>
-            Object.assign(site["frameworks"] as object, { late: { roles: ["tests"], users: ["nobody"] } }),
-        );
+        changeCommitted((site) => Object.assign(site["frameworks"] as object, { late: { roles: ["tests"] } }));
         const told = await succeeds("restore", "-i", key());
         expect(told).toContain("principal-agent was missing from the stack file");
         tell(told.slice(told.lastIndexOf("Pulumi's state ")));

@@ -104,7 +104,7 @@ export async function lives(): Promise<Record<string, Life>> {
             const noted = await on(host, `for f in $(ls -d ${place} 2>/dev/null | grep -v /latest/); do cat $f; done`);
             const alive = await on(
                 host,
-                "for p in $(pgrep -u nobody -x sleep); do echo $p $(cut -d' ' -f22 /proc/$p/stat); done",
+                "for p in $(pgrep -u task-marathon -x sleep); do echo $p $(cut -d' ' -f22 /proc/$p/stat); done",
             );
             return [host, { starts: lines(noted), alive: lines(alive) }] as const;
         }),
@@ -142,10 +142,9 @@ export async function deploySite(): Promise<void> {
         cpus: 0.1,
         mem: 32,
         instances: INSTANCES,
-        user: "nobody",
     };
     writeFileSync(at("rescue-apps/sleeper.json"), JSON.stringify(app));
-    const job = { id: "rescue-tick", run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0, user: "nobody" } };
+    const job = { id: "rescue-tick", run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0 } };
     writeFileSync(at("rescue-jobs/tick.json"), JSON.stringify(job));
     declareSite();
     await setKey();

@@ -19,7 +19,6 @@ function declareApps(generations: object = {}): void {
         cpus: 0.05,
         mem: 32,
         instances: INSTANCES,
-        user: "nobody",
         portDefinitions: [{ port: 0 }],
         constraints: [["hostname", "MAX_PER", String(MAX_PER)]],
         healthChecks: [{ protocol: "HTTP", path: "/", gracePeriodSeconds: 10, intervalSeconds: 2, timeoutSeconds: 2 }],
@@ -27,7 +26,6 @@ function declareApps(generations: object = {}): void {
     // Its executor speaks the agent's HTTP API, and proves itself there by what the key has signed.
     write("apps", "duo", {
         id: "/e2e/duo",
-        user: "nobody",
         scaling: { kind: "fixed", instances: 2 },
         containers: ["a", "b"].map((name) => ({
             name,
@@ -35,7 +33,7 @@ function declareApps(generations: object = {}): void {
             exec: { command: { shell: "exec sleep 3600" } },
         })),
     });
-    write("jobs", "tick", { id: "e2e-tick", run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0, user: "nobody" } });
+    write("jobs", "tick", { id: "e2e-tick", run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0 } });
     declareServices({}, (site) => {
         const { build } = site.pools;
         if (build !== undefined) site.pools = { build: { ...build, hosts: [...AGENTS] } };

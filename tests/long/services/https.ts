@@ -70,11 +70,10 @@ export function testHttps(): void {
             cpus: 0.1,
             mem: 32,
             instances: 2,
-            user: "nobody",
         });
         write("jobs", "tock", {
             id: "e2e-tock",
-            run: { cmd: "echo tock", cpus: 0.1, mem: 32, disk: 0, user: "nobody" },
+            run: { cmd: "echo tock", cpus: 0.1, mem: 32, disk: 0 },
         });
         const signed = sign();
         await declareSecure(signed, sign().key);

@@ -22,7 +22,7 @@ export const HELD_PRODUCTION = {
     pools: Object.fromEntries(
         Object.entries(pools).map(([name, pool]) => [name, { ...pool, resources, packages: ["coop-computing-tools"] }]),
     ),
-    frameworks: { ...(frameworks as object), workqueue: { roles: ["workqueue"], users: ["nobody"] } },
+    frameworks: { ...(frameworks as object), workqueue: { roles: ["workqueue"] } },
     workloads: {
         workQueue: { catalog: { hosts: [QUORUM[2]] }, members: [QUORUM[0]], sizes },
         productions: { pilot },

@@ -206,6 +206,19 @@ describe("a deployment that does not finish", () => {
         );
     });
 
+    test("names the user of a container that fails, and how to keep the image's", async () => {
+        const container = {
+            type: "DOCKER",
+            docker: { image: "nginx:1", parameters: [{ key: "user", value: "mesos-task-user" }] },
+        };
+        const failing = { ...web, container, labels: { TEST_CRASHES: "1" } };
+        const advice = /\n {2}the container runs as task-marathon; .*value: image-user/;
+        await expect(create(app, failing, { timeoutSec: 0.3, onFailure: "rollBack" })).rejects.toThrow(advice);
+        const [good] = await create(app, web);
+        const bad = await checked(app, inputs(failing, { timeoutSec: 0.3, onFailure: "rollBack" }), good);
+        await expect(app.update("/shop/web", good, bad, false, context)).rejects.toThrow(advice);
+    });
+
     test("reports tasks that run but are not healthy", async () => {
         await expect(create(app, ill, { timeoutSec: 0.3 })).rejects.toThrow(
             "3 run, but have not passed a health check yet",

@@ -76,8 +76,8 @@ describe("users of tasks", () => {
         expect(codes(faultsOf(example(changes)))).toEqual([`BUILDS_USER_SHARED ${path}`]);
     });
 
-    test("a stack file without taskUsers keeps its users, with warnings", () => {
-        const old = example({ taskUsers: undefined });
+    test("shared users get warnings", () => {
+        const old = example({ taskUsers: "shared" });
         expect(planWith(old, "nobody")).toMatchObject({
             work: { workloads: { builds: { items: [{ definition: { user: "nobody" } }] } } },
         });

@@ -1,11 +1,11 @@
 /** Which apps and jobs get Docker's parameter for their user, and what is said about the others. */
 import type { Definition } from "../../../clients/definitions/files";
+import { adviseOnDockerUser } from "../../../clients/mesos/dockerUser";
 import type { JsonObject } from "../../../common/json";
 import { planSite } from "../../../site";
 import type { StackState } from "../../../site/deployed/state";
 import { keepImageUser } from "../../../site/plan/dockerUsers";
 import { planWork } from "../../../site/plan/work";
-import { findDifferences, findJobDifferences } from "../../../stack/declaredWork";
 import { changed, type Tree } from "./sites";
 
 const existing = { existing: { urls: ["http://10.0.0.1:8080"] } };
@@ -35,15 +35,16 @@ interface Circumstances {
     readonly site?: Tree;
     readonly deployed?: JsonObject;
     readonly isOwn?: boolean;
+    readonly keepsDeployed?: boolean;
 }
 
-function plan(definition: JsonObject, { site = {}, deployed, isOwn = false }: Circumstances = {}) {
+function plan(definition: JsonObject, { site = {}, deployed, isOwn = false, keepsDeployed }: Circumstances = {}) {
     const planned = planSite(changed({ ...base, ...site }));
     if ("issues" in planned) throw new Error(JSON.stringify(planned.issues));
     const kind = "run" in definition ? "job" : "app";
     const type = kind === "job" ? "mesos:index:MetronomeJob" : "mesos:index:MarathonApp";
     const resources = () => (deployed ? [{ urn: "", type, inputs: { definition: deployed } }] : []);
-    const state: StackState = { resources, revealed: resources, secret: () => undefined };
+    const state: StackState = { resources, revealed: resources, secret: () => undefined, keepsDeployed };
     const files = isOwn ? [] : [{ path: "a.json", text: JSON.stringify(definition) }];
     const definitions: Definition[] = isOwn ? [{ kind, definition, source: "own" }] : [];
     const sources = { apps: files, jobs: [], definitions, state, config: () => undefined, hasSecret: () => false };
@@ -51,7 +52,7 @@ function plan(definition: JsonObject, { site = {}, deployed, isOwn = false }: Ci
     if ("issues" in result) throw new Error(JSON.stringify(result.issues));
     const { items, jobs, warnings } = result.work;
     const codes = warnings.filter(({ path }) => path.endsWith("/docker")).map(({ code }) => code);
-    return { site: planned.site, items, jobs, sent: (items[0] ?? jobs[0])?.definition, codes };
+    return { site: planned.site, sent: (items[0] ?? jobs[0])?.definition, codes };
 }
 
 describe.each([
@@ -59,14 +60,14 @@ describe.each([
     ["a job", job],
 ])("%s", (_, make) => {
     const asTask = (fields: object) => make(fields, "mesos-task-user");
-    const [plain, separate] = [make(web), { taskUsers: "separate" }];
+    const plain = make(web);
 
     test.each<[string, JsonObject, Circumstances, JsonObject, string[]]>([
         ["with a user", plain, {}, asTask(web), []],
-        ["with separate users", make({}), { site: separate }, asTask({}), []],
-        ["without either", make({}), {}, make({}), []],
+        ["without a user", make({}), {}, asTask({}), []],
+        ["with shared users", make({}), { site: { taskUsers: "shared" } }, make({}), []],
         ["with a parameter of its own", make(web, "7"), {}, make(web, "7"), []],
-        ["that was deployed as root", plain, { deployed: plain }, plain, ["DEFAULT_KEPT"]],
+        ["that is restored as root", plain, { deployed: plain, keepsDeployed: true }, plain, ["DOCKER_IMAGE_USER"]],
         ["that stays root", make(web, "image-user"), { deployed: plain }, plain, []],
         ["that leaves root", asTask(web), { deployed: plain }, asTask(web), []],
         ["that has left root", plain, { deployed: asTask(web) }, asTask(web), []],
@@ -85,6 +86,21 @@ describe.each([
         expect([result.sent, result.codes]).toEqual([sent, codes]);
     });
 
+    test("that was deployed as root is refused with both choices", () => {
+        expect(() => plan(plain, { deployed: plain })).toThrow(
+            /DOCKER_IMAGE_USER.*to keep it: +- {key: user, value: image-user}.*to change it: +- {key: user, value: mesos-task-user}/,
+        );
+    });
+
+    test("that fails is told its user and the remedy, if it got that user from the plan", () => {
+        const advise = (declared: JsonObject) => adviseOnDockerUser(plan(declared).sent ?? {}, "task-x");
+        expect(advise(make({}))).toMatch(
+            /runs as task-x; .*value: image-user}` to (container|run)\.docker\.parameters$/,
+        );
+        expect(advise(plain)).toContain("runs as web;");
+        expect([advise(make(web, "7")), advise(make(web, "image-user"))]).toEqual([undefined, undefined]);
+    });
+
     test("that is captured is declared as it runs", () => {
         expect(plan(keepImageUser(plan(plain).site, plain)).sent).toEqual(plain);
     });
@@ -93,9 +109,4 @@ describe.each([
 test("the Mesos containerizer needs no parameter", () => {
     const declared = app({ ...web, container: { type: "MESOS", docker: image() } });
     expect(plan(declared, { site: { "pools work imageProviders": ["docker"] } }).sent).toEqual(declared);
-});
-
-test("why finds no difference in work that has kept its user", () => {
-    expect(findDifferences(plan(app(web)).items[0], app(web), { role: "services", features: [] })).toEqual([]);
-    expect(findJobDifferences(plan(job(web)).jobs[0], job(web))).toEqual([]);
 });

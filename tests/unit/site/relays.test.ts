@@ -56,9 +56,9 @@ test.each<[Tree, string]>([
 });
 
 test.each<[Tree, boolean]>([
-    [{ users: ["nobody"] }, true],
+    [{ users: ["task-spark"] }, true],
     [{ users: [0] }, true],
-    [{ users: ["nobody"], hosts: ["bm1"] }, false],
+    [{ users: ["task-spark"], hosts: ["bm1"] }, false],
     [{ users: ["alice"] }, false],
 ])("tasks could use the relay %j: %s", (relay, isWarned) => {
     const warnings = warningsOf(site(relay, { "frameworks other": { users: ["root"] } }));

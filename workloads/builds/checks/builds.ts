@@ -82,7 +82,7 @@ function checkUsers(builds: BuildsConfig, storePool: string, site: SiteConfig, r
             report.addError("BUILDS_USER", path, `the principal ${principal} may not use this user`, {
                 value: user,
                 allowed: framework.users.join(", "),
-                fix: `set taskUsers: separate, or add it to frameworks.${principal}.users`,
+                fix: `remove \`taskUsers: shared\`, or add it to frameworks.${principal}.users`,
             });
     }
 }

@@ -22,7 +22,7 @@ function checkLogins(site: SiteConfig, report: Report): void {
 function checkIsolation(site: SiteConfig, builds: BuildsConfig, storePool: string, report: Report): void {
     if (site.taskUsers !== "separate") {
         report.addError("CHECK_USER", "workloads.builds.checks", "the code of pull requests needs a user of its own", {
-            fix: "set taskUsers: separate; for a running site, see docs/security.md#users-of-tasks",
+            fix: "remove `taskUsers: shared`; for a running site, see docs/security.md#users-of-tasks",
         });
         return;
     }

@@ -46,7 +46,7 @@ function checkReservedUsers(site: SiteConfig, report: Report): void {
             reportUser(
                 `${path}.user`,
                 user,
-                "give builds a user of their own: taskUsers: separate, without workloads.builds.user",
+                "give builds a user of their own: remove workloads.builds.user and `taskUsers: shared`",
             );
     }
 }

@@ -30,7 +30,7 @@ import {
 } from "./pullChecks";
 import { checkUser, storeUserOf } from "./users";
 
-const passwordSecret = "builds-password";
+export const passwordSecret = "builds-password";
 export const releaseTokenSecret = "builds-release-token";
 
 export function buildSecrets(site: SiteConfig): SecretPlan[] {

@@ -18,9 +18,13 @@ export function reservedUsers({ workloads: { builds } }: SiteConfig): string[] {
 }
 
 /** Adds it as the last user: the first is that of tasks which name none. */
-function allowUser(site: SiteConfig, principal: string | undefined, user: string): void {
+function allowUser(site: SiteConfig, principal: string | undefined, user: string): SiteConfig {
     const framework = site.frameworks[principal ?? ""];
-    if (framework?.users.includes(user) === false) framework.users = [...framework.users, user];
+    if (principal === undefined || framework?.users.includes(user) !== false) return site;
+    return {
+        ...site,
+        frameworks: { ...site.frameworks, [principal]: { ...framework, users: [...framework.users, user] } },
+    };
 }
 
 /** Declares the principal of a store that launches builds, unless the stack file does. */
@@ -38,18 +42,19 @@ function withPrincipal(site: SiteConfig, user = "nobody"): SiteConfig {
  */
 export function withBuildUsers(parsed: SiteConfig, declared: SiteDeclaration): SiteConfig {
     if (parsed.taskUsers !== "separate") return withPrincipal(parsed, parsed.workloads.builds?.user);
-    const site = structuredClone(withPrincipal(parsed, declared.workloads?.builds?.user ?? ownUsers.builds));
+    const user = declared.workloads?.builds?.user ?? ownUsers.builds;
+    let site = withPrincipal(parsed, user);
     const { builds } = site.workloads;
     const used = Object.values(site.frameworks).flatMap(({ users }) => users);
     if (builds !== undefined) {
-        if (declared.workloads?.builds?.user === undefined) builds.user = ownUsers.builds;
-        builds.store.user ??= ownUsers.store;
-        used.push(builds.user, builds.store.user);
-        allowUser(site, findLaunchingPrincipal(site), builds.user);
-        allowUser(site, site.marathon?.principal, builds.store.user);
+        const store = { ...builds.store, user: builds.store.user ?? ownUsers.store };
+        site = { ...site, workloads: { ...site.workloads, builds: { ...builds, user, store } } };
+        used.push(user, store.user);
+        site = allowUser(site, findLaunchingPrincipal(site), user);
+        site = allowUser(site, site.marathon?.principal, store.user);
         if (hasChecks(builds)) {
             used.push(checkUser);
-            allowUser(site, findLaunchingPrincipal(site), checkUser);
+            site = allowUser(site, findLaunchingPrincipal(site), checkUser);
         }
     }
     return withPoolUsers(site, [...Object.keys(site.frameworks).map(taskUserOf), ...Object.values(ownUsers)], used);

@@ -45,7 +45,7 @@ const marathonAnswers = {
         name: "marathon",
         frameworkId: "id-marathon",
         version: "1.11.24",
-        marathon_config: { mesos_role: "services" },
+        marathon_config: { mesos_role: "services", mesos_user: "task-marathon" },
     },
     "/v2/groups": { id: "/", groups: [] },
     "/v2/apps": { apps: [app()] },
@@ -95,6 +95,21 @@ afterEach(() => {
 });
 
 const runWhy = (...args: readonly string[]) => pulumiMesos("why", ...args, "-s", "test", "-C", folder);
+
+test("an app whose image must start as root", async () => {
+    const docker = { image: "nginx:1", parameters: [{ key: "user", value: "mesos-task-user" }] };
+    const lastTaskFailure = {
+        state: "TASK_FAILED",
+        message: "Container exited with status 1",
+        host: "bm4",
+        version: "9999",
+    };
+    const failing = { ...app(), container: { type: "DOCKER", docker }, lastTaskFailure };
+    servers.marathon.answers = { ...marathonAnswers, "/v2/apps/shop/web": { app: failing } };
+    expect((await runWhy("web")).stdout.replace(/\s+/g, " ")).toContain(
+        "the container runs as task-marathon; if its image must start as root, add `{key: user, value: image-user}` to container.docker.parameters",
+    );
+});
 
 test("an app that waits for CPUs", async () => {
     const { status, stdout, stderr } = await runWhy("web");

@@ -132,7 +132,7 @@ test.each([
     [{ [`${SCHEDULE} cron`]: "0 0 LW 1 *" }, []],
     [{ [`${BUILDS} launcher`]: "metronome" }, ["BUILDS_LAUNCHER workloads.builds.launcher"]],
     [{ [`${BUILDS} principal`]: "marathon" }, ["BUILDS_PRINCIPAL workloads.builds.principal"]],
-    [{ taskUsers: undefined, "frameworks builds": { users: ["root"] } }, ["BUILDS_USER workloads.builds.user"]],
+    [{ taskUsers: "shared", "frameworks builds": { users: ["root"] } }, ["BUILDS_USER workloads.builds.user"]],
 ])("%j gives the errors %j", (changes, expected) => {
     expect(faultsOf(siteWithoutMetronome(changes)).map(({ code, path }) => `${code} ${path}`)).toEqual(expected);
 });
