@@ -23,7 +23,7 @@ from host_mounts import find_missing_mounts
 from host_needrestart import exempt_units, find_exemption_drift, find_replaced_code
 from host_packages import has_node, is_artifact_installed, package_manager, package_versions, was_installation_cut
 from host_restored import list_restored
-from host_units import apply_units, find_rivals, is_stale, read_stamp, remove_unit, set_aside, settled_state, stop_rival, take_over, unit_states
+from host_units import apply_units, find_rivals, has_records, is_stale, read_stamp, remove_unit, set_aside, settled_state, stop_rival, take_over, unit_states
 from host_volume import mount_volume, release_volume, volume_state
 
 # See lckpwdf(3).
@@ -45,6 +45,10 @@ def is_tcp_executor(pid):
         # It has ended, or it is a container's first process, which even root may not read. That is never an executor.
         return False
     return b"MESOS_EXECUTOR_ID" in names and b"MESOS_DOMAIN_SOCKET" not in names
+
+
+def has_data(request, path):
+    return has_records(path) if path == request.get("registry") else os.path.isdir(path) and bool(os.listdir(path))
 
 
 def inspect(request):
@@ -79,7 +83,7 @@ def inspect(request):
         "users": {name: uid for name, uid in ids.items() if uid is not None}, "units": units,
         "artifacts": [a["sha256"] for a in request.get("artifacts", []) if is_artifact_installed(a["sha256"])],
         "restored": [record["artifact"] for record in list_restored() if "artifact" in record],
-        "present": [p for p in request.get("probe", []) if os.path.isdir(p) and os.listdir(p)],
+        "present": [p for p in request.get("probe", []) if has_data(request, p)],
         "holdDrift": find_hold_drift(request) + find_exemption_drift(units),
         "missingMounts": find_missing_mounts(request.get("dataFolders", [])),
         "wasInstallationCut": was_installation_cut(),

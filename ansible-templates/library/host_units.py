@@ -1,5 +1,6 @@
 """Reads, starts and stops systemd's units, and the servers that they replace."""
 import base64
+import contextlib
 import json
 import os
 import re
@@ -194,11 +195,28 @@ def set_aside(paths, changes):
             remove_files([path], changes)
 
 
-def start_unit(name, is_running, digest, forget, changes):
+def has_records(registry):
+    """A master that waits for a registry has a database with only LevelDB's own files, and an empty journal."""
+    for name in os.listdir(registry) if os.path.isdir(registry) else []:
+        # LevelDB may be merging it into another file.
+        with contextlib.suppress(FileNotFoundError):
+            if not re.match("CURRENT|LOG|MANIFEST-", name) and os.path.getsize(os.path.join(registry, name)):
+                return True
+    return False
+
+
+def allow_new_registry(registry):
+    """See templates/registry-launch.j2. The plugin has refused by now if the cluster would lose its registry."""
+    if registry and not has_records(registry):
+        write_file(os.path.join(registry, "may-initialize"), b"", ROOT_FILE)
+
+
+def start_unit(request, name, is_running, digest, changes):
     """Starts or restarts a unit. The paths in `forget` are set aside while it is stopped."""
-    if forget:
+    if request.get("forget"):
         must("systemctl", "stop", name)
-        set_aside(forget, changes)
+        set_aside(request["forget"], changes)
+    allow_new_registry(request.get("registry"))
     run("systemctl", "reset-failed", name)
     must("systemctl", "restart", name)
     os.makedirs(os.path.dirname(stamp_path(name)), exist_ok=True)
@@ -226,6 +244,5 @@ def apply_units(request, written, changes):
         stale = read_stamp(name) != digest or bool(written.intersection(unit["restartOn"]))
         if state["active"] and not stale:
             stale = keeps_old_certificate(unit, written)
-        forget = request.get("forget", [])
-        if not state["active"] or stale or forget or name in request.get("crashing", []):
-            start_unit(name, state["active"], digest, forget, changes)
+        if not state["active"] or stale or request.get("forget") or name in request.get("crashing", []):
+            start_unit(request, name, state["active"], digest, changes)

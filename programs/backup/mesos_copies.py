@@ -323,6 +323,14 @@ def list_data(settings):
     return {name: os.path.join(folder, name) for folder in data_folders(settings) for name in list_files(folder)}
 
 
+def has_data(settings):
+    """A master that waits for a registry has a database with only LevelDB's own files, and an empty journal."""
+    if settings["part"] == "zookeeper":
+        return bool(list_data(settings))
+    files = list_files(data_folders(settings)[0])
+    return any(size and not name.startswith(("CURRENT", "LOG", "MANIFEST-")) for name, (size, _) in files.items())
+
+
 def is_leader(settings):
     if settings["part"] == "zookeeper":
         return search(r"^Mode: (\S+)", ask_zookeeper(settings["clientPort"], "srvr")) in ("leader", "standalone")

@@ -35,7 +35,7 @@ import tempfile
 import time
 
 import mesos_holds
-from mesos_copies import UNITS, Refused, ask_master, data_folders, is_active, is_leader, list_data, list_files, list_names, pack, select_zookeeper_files, write_sparse
+from mesos_copies import UNITS, Refused, ask_master, data_folders, has_data, is_active, is_leader, list_data, list_files, list_names, pack, select_zookeeper_files, write_sparse
 
 MARKERS = "/var/lib/pulumi-mesos/restored"
 # In memory: it disappears when the host restarts, at the latest.
@@ -59,7 +59,7 @@ def inspect(settings):
     print(json.dumps({
         "leads": is_leader(settings),
         "active": is_active(UNITS[settings["part"]]),
-        "hasData": bool(list_data(settings)),
+        "hasData": has_data(settings),
         "restored": read_marker(settings),
     }))
 
@@ -103,7 +103,7 @@ def unpack(archive, folder, log_folder, owner):
 
 def install(settings):
     targets = data_folders(settings)
-    used = [target for target in targets if list_files(target)]
+    used = [target for target in targets if list_files(target)] if has_data(settings) else []
     if used and read_marker(settings) == settings["id"]:
         sys.stdin.buffer.read()
         return
@@ -192,9 +192,9 @@ def read_service_ports(work_dir):
 
 
 def print_inventory(settings):
-    has_data = any(list_files(os.path.join(settings["workDir"], folder)) for folder in ("meta/slaves", "volumes"))
+    has_agent_data = any(list_files(os.path.join(settings["workDir"], folder)) for folder in ("meta/slaves", "volumes"))
     # An agent takes the same login and TLS settings as a master.
-    state = ask_master(settings, "/state") if has_data else {}
+    state = ask_master(settings, "/state") if has_agent_data else {}
     # After its start, an agent answers 503 for up to 15 s while it waits for its executors. It reports its version meanwhile.
     deadline = time.monotonic() + 20
     while state is None and time.monotonic() < deadline and ask_master(settings, "/version") is not None:

@@ -119,6 +119,8 @@ export interface HostRequest {
     readonly units: HostConfigInputs["units"];
     readonly freeMiB: Readonly<Record<string, number>>;
     readonly probe: readonly string[];
+    /** The folder of a master's replicated log. If it has no records, the master starts with the right to begin one. */
+    readonly registry?: string | undefined;
     /** Whether to look for executors that use TCP, which reads a file of every process. */
     readonly executors: boolean;
     /** Removed while the unit is stopped, so that it starts as a new agent. */
@@ -178,6 +180,7 @@ export function buildHostRequest(
         units: config.units,
         freeMiB: config.preflight.freeMiB,
         probe: dataPaths(config),
+        registry: config.service.kind === "mesosMaster" ? dataPaths(config)[0] : undefined,
         executors: config.service.kind === "mesosAgent" && config.service.tlsMode === "required",
         forget,
         left,

@@ -53,6 +53,8 @@ export function mesosUnitFiles(site: SiteConfig, unit: MesosUnit): Record<string
         launchers[launcherPath(`${name}-masked`)] = managedFile(script, "0755");
         files[paths.masks] = managedFile(masks);
     }
+    if (kind === "master" && !site.masters.logAutoInitialize)
+        launchers[launcherPath(`${name}-registry`)] = managedFile(renderTemplate("registry-launch", {}), "0755");
     if (hasDnsName) Object.assign(launchers, addressLauncher(name, ["MESOS_IP"]));
     const companionName = (path: string): string => (path in companions ? basename(path) : "");
     const text = renderTemplate("mesos.service", {

@@ -27,6 +27,7 @@ import nodeExporterLaunch from "../../ansible-templates/templates/node-exporter-
 import nodeExporterUnit from "../../ansible-templates/templates/node-exporter.service.j2";
 import programLaunch from "../../ansible-templates/templates/program-launch.j2";
 import programUnit from "../../ansible-templates/templates/program.service.j2";
+import registryLaunch from "../../ansible-templates/templates/registry-launch.j2";
 import prometheusUnit from "../../ansible-templates/templates/prometheus.service.j2";
 import rootCgroup from "../../ansible-templates/templates/root-cgroup.conf.j2";
 import schedulerUnit from "../../ansible-templates/templates/scheduler.service.j2";
@@ -73,6 +74,7 @@ const templates = {
     "node-exporter.service": nodeExporterUnit,
     "program-launch": programLaunch,
     "program.service": programUnit,
+    "registry-launch": registryLaunch,
     "prometheus.service": prometheusUnit,
     "root-cgroup.conf": rootCgroup,
     "scheduler.service": schedulerUnit,

@@ -65,8 +65,8 @@ export const mastersSchema = z
             ),
         registryStoreTimeoutSec: durationSec("Time limit for writing the registry", 20),
         logAutoInitialize: booleanField(
-            "Let masters without any data start a new registry. Set this to `false` while you recover from a disaster, so that an empty cluster cannot start by mistake.",
-            true,
+            "Let masters that have lost their data begin a new registry by themselves, and so form an empty cluster. Without it, they begin one only when `up` starts them.",
+            false,
         ),
         agentPingTimeoutSec: durationSec("Time limit for an agent to answer a ping", 15),
         maxAgentPingTimeouts: integerField(

@@ -1,6 +1,7 @@
 /** Whoever changes a default adds a finder here, or to the workload. */
 import type { Finder } from "./changedDefault";
 import { findMesosDefaults } from "./mesos";
+import { findAutoInitialize } from "./registry";
 import { findServerDefaults } from "./servers";
 import { findSharedUsers } from "./taskUsers";
 
@@ -8,5 +9,6 @@ export const finders: readonly Finder[] = [
     // One for each file of this folder.
     findMesosDefaults,
     findServerDefaults,
+    findAutoInitialize,
     findSharedUsers,
 ];

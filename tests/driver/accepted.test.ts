@@ -166,10 +166,8 @@ const keepAccepted = (edits: readonly Edit[]): Edit[] =>
                 fc.array(edit, { minLength: IS_SHRUNK ? 0 : 40, maxLength: 80, size: "max" }),
                 async (edits) => {
                     const accepted = keepAccepted(edits);
-                    // With these, an agent may wait for days before it tries, or the master for its registry.
-                    const registers = !accepted.some(([path]) =>
-                        /backoff|authentication_|logAutoInitialize/.test(path),
-                    );
+                    // With these, an agent may wait for days before it tries.
+                    const registers = !accepted.some(([path]) => /backoff|authentication_/.test(path));
                     const { isStarted, log } = await sandbox.start(planOf(siteWith(accepted)), { registers });
                     if (!isStarted)
                         throw new Error(

@@ -58,6 +58,10 @@ function startService(spec: HostSpec, secrets: Readonly<Record<string, string>>)
         ...Object.entries(spec.files).map(
             ([path, { mode }]) => `printf %s ${quote(read(path))} >${quote(path)}; chmod ${mode} ${quote(path)}`,
         ),
+        // As `allow_new_registry` in host_units.py.
+        ...(spec.service.kind === "mesosMaster"
+            ? [`install -D /dev/null ${quote(`${spec.service.workDir}/replicated_log/may-initialize`)}`]
+            : []),
         `env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin ${variables.join(" ")} ${/^ExecStart=(.*)$/m.exec(unit)?.[1] ?? ""} >>/run/log 2>&1 &`,
         'pids="$pids $!"',
     ].join("\n");

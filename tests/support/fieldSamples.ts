@@ -270,7 +270,7 @@ export const masterSamples = [
         zkSessionTimeoutSec: 20,
         registryFetchTimeoutSec: 60,
         registryStoreTimeoutSec: 30,
-        logAutoInitialize: false,
+        logAutoInitialize: true,
         agentPingTimeoutSec: 20,
         maxAgentPingTimeouts: 6,
         agentReregisterTimeoutSec: 700,

@@ -174,6 +174,24 @@ def test_state_that_is_to_be_forgotten_is_moved_aside_while_the_unit_is_stopped(
     assert (was_active, os.path.lexists("latest"), systemd.units[UNIT].is_active) == ([False], False, phase == "all")
 
 
+@pytest.mark.parametrize(
+    "files, has_data",
+    [
+        ({}, False),
+        ({"CURRENT": "MANIFEST-000002", "MANIFEST-000002": "x", "LOG": "x", "LOCK": "", "000003.log": ""}, False),
+        ({"CURRENT": "MANIFEST-000002", "000003.log": "record"}, True),
+        ({"CURRENT": "MANIFEST-000004", "000005.ldb": "record", "000006.log": ""}, True),
+    ],
+)
+def test_only_a_master_without_records_may_begin_a_registry(host: Host, files: Dict[str, str], has_data: bool) -> None:
+    host.write({f"log/{name}": text for name, text in files.items()})
+    request = plan(probe=["log"], registry="log")
+    converge(request, "all")
+    assert (inspect(request)["present"] == ["log"], os.path.exists("log/may-initialize")) == (has_data, not has_data)
+    converge({**request, "forget": ["log"]}, "all")
+    assert os.listdir("log") == ["may-initialize"]
+
+
 def test_a_file_is_whole_on_the_disk_before_it_replaces_the_old_one(syncs: List[str]) -> None:
     converge(plan(), "files")
     assert [os.path.relpath(path)[:19] for path in syncs] == ["conf/.pulumi-mesos-", "conf"]

@@ -70,6 +70,14 @@ def rescue(monkeypatch: pytest.MonkeyPatch, systemd: Systemd, clock: Clock, sync
     return Rescue(monkeypatch)
 
 
+def test_the_files_of_a_master_that_waits_for_a_registry_are_not_in_the_way(rescue: Rescue) -> None:
+    registry = {"part": "registry", "workDir": "master"}
+    write_tree(Path("master/replicated_log"), {"CURRENT": "x", "MANIFEST-000002": "x", "LOG": "x", "000003.log": ""})
+    assert rescue.ask("inspect", **registry)["hasData"] is False
+    assert rescue.run("install", ARCHIVE, **registry) == 0
+    assert (read_tree(Path("master/replicated_log")), rescue.ask("inspect", **registry)["hasData"]) == (FILES, True)
+
+
 def test_a_copy_is_installed_once_and_later_only_with_consent(rescue: Rescue, syncs: List[str]) -> None:
     assert rescue.ask("inspect") == {"leads": False, "active": False, "hasData": False, "restored": ""}
     status = rescue.run("install")
