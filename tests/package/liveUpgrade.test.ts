@@ -64,7 +64,7 @@ function describeSections(campaignFields: object = {}): object {
             },
         },
     };
-    return { ...SERVING, ...HELD_PRODUCTION, workloads };
+    return { ...SERVING, ...HELD_PRODUCTION, taskUsers: "separate", workloads };
 }
 
 /** The version in the tarball that a user downloads. */

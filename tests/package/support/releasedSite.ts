@@ -6,7 +6,7 @@ import { schedulerSource } from "../../../lab/schedulers";
 import { Clients } from "../../e2e/support/clients";
 import { addressOf, AGENTS, HOSTS, lab, on, QUORUM } from "../../e2e/support/hosts";
 import { BALANCERS, defineApp, NAME_SERVERS } from "../../e2e/support/redundantSite";
-import { baseSite } from "../../e2e/support/stack";
+import { baseSite, type Site } from "../../e2e/support/stack";
 import { eventually, tell } from "../../e2e/support/steps";
 import { canMakeHosts, makeFolder, mesos, pack, root, run, startMesos } from "./installed";
 
@@ -27,7 +27,12 @@ const metronome = {
 
 function declareSite(site: string, sections: object): void {
     const quotas = { services: { limits: { cpus: 2 } } };
-    const declaration = { ...baseSite(), marathon, metronome, apps: ["work"], quotas, ...sections };
+    const all: Site = { ...baseSite(), marathon, metronome, apps: ["work"], quotas, ...sections };
+    // The default of `users` differs between the releases.
+    const frameworks = Object.entries(all["frameworks"] as Record<string, object>).map(
+        ([principal, framework]) => [principal, { users: ["nobody"], ...framework }] as const,
+    );
+    const declaration = { ...all, frameworks: Object.fromEntries(frameworks) };
     const file = join(site, "Pulumi.live.yaml");
     const [salt = ""] = /^encryptionsalt: .*\n/m.exec(readFileSync(file, "utf8")) ?? [];
     writeFileSync(file, salt + stringify({ config: { "pulumi-mesos:site": declaration } }));
