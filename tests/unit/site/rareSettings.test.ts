@@ -15,7 +15,7 @@ test.each<[string, unknown, string]>([
     ["distribution launcherDir", "/opt/mesos/libexec", "MESOS_LAUNCHER_DIR=/opt/mesos/libexec"],
     ["zookeeper listenOnAllAddresses", true, "quorumListenOnAllIPs=true"],
     ["masters filterGpuResources", false, "MESOS_FILTER_GPU_RESOURCES=false"],
-    ["masters logAutoInitialize", true, "MESOS_LOG_AUTO_INITIALIZE=true"],
+    ["masters logAutoInitialize", true, "\nMESOS_LOG_AUTO_INITIALIZE=true"],
     ["masters maxCompletedTasksPerFramework", 77, "MESOS_MAX_COMPLETED_TASKS_PER_FRAMEWORK=77"],
     ["masters registryStoreTimeoutSec", 47, "MESOS_REGISTRY_STORE_TIMEOUT=47secs"],
     ["pools work cgroupsEnableCfs", false, "MESOS_CGROUPS_ENABLE_CFS=false"],
