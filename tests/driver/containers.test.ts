@@ -62,7 +62,13 @@ const container = { type: "MESOS", mesos: { image: { type: "DOCKER", docker: { n
 
     beforeAll(async () => {
         cluster = new Cluster();
-        const frameworks = { compose: { viewTasks: true }, blind: {}, other: { viewTasks: true, users: ["root"] } };
+        // The tasks run on this machine, which has no users for frameworks.
+        const users = ["nobody"];
+        const frameworks = {
+            compose: { viewTasks: true, users },
+            blind: { users },
+            other: { viewTasks: true, users: ["root"] },
+        };
         const declared = changed({ frameworks, readers: { proxy: {}, board: { agents: false } } });
         const plan = planOf(declared);
         const secrets = Object.fromEntries(plan.secrets.map(({ name }) => [name, "generated"]));
