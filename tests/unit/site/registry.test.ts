@@ -18,7 +18,7 @@ test("a master may begin a registry only while the folder of its log has the mar
     expect(textOf(members, masterPaths.unit)).toContain(` ${LAUNCHER} `);
     const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-registry-"));
     const env = { PATH: process.env["PATH"], MESOS_WORK_DIR: dir, MESOS_LOG_AUTO_INITIALIZE: "false" };
-    const args = ["-c", textOf(members, LAUNCHER), LAUNCHER, "printenv", "MESOS_LOG_AUTO_INITIALIZE"];
+    const args = ["--norc", "-c", textOf(members, LAUNCHER), LAUNCHER, "printenv", "MESOS_LOG_AUTO_INITIALIZE"];
     const start = (): string => execFileSync("bash", args, { env, encoding: "utf8" }).trim();
     try {
         mkdirSync(join(dir, "replicated_log"));
