@@ -84,11 +84,9 @@ config:
       members: {alimesos01: 1, alimesos02: 2, alimesos03: 3}
       dataDir: /data/zookeeper
       heapMiB: 2048
-      tls: {mode: required} # the site's own authority signs all certificates, and `up` renews them
     masters:
       members: ["alimesos[01-03]"]
       workDir: /data/mesos/master
-      tls: {mode: required}
       setup: [{name: dds, scriptFile: prod/setup/dds.sh}]
     pools:
       build:
@@ -142,14 +140,12 @@ config:
     marathon:
       members: ["alimesos[01-03]"]
       heapMiB: 1024
-      tls: {issuer: site}
       image: # remove each sha256 of zeros, and pulumi-mesos pin adds the real one
         source: mesosphere/marathon:v1.11.24
         sha256: "0000000000000000000000000000000000000000000000000000000000000000"
     metronome:
       members: ["alimesos[01-02]"]
       heapMiB: 512
-      tls: {issuer: site}
       tarball:
         source: https://downloads.example.org/metronome.tgz
         sha256: "0000000000000000000000000000000000000000000000000000000000000000"
@@ -167,7 +163,6 @@ config:
       hosts: ["alifrontend[01-02]"]
       from: [203.0.113.0/26, 203.0.113.128/25]
     pages: # the front page is at https://mesos.alice.example.org, the builds at https://builds.mesos.alice.example.org
-      tls: {mode: required}
       domain: mesos.alice.example.org
       login:
         issuer: https://sso.example.org

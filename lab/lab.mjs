@@ -65,7 +65,7 @@ async function up({ bare, example = [] } = {}) {
   for (const { folder, hosts } of site.listPrograms(example)) {
     for (const name of hosts) await addHost(name, {}, { settings });
     const { deployProgram, findServers } = loadSiteCode();
-    deployProgram(folder, findServers(outputs));
+    deployProgram(folder, findServers(outputs, join(settings.dir, "authorities.pem")));
   }
   const status = await readSettledStatus(outputs);
   console.log(`\n${statusTable(status)}\n`);

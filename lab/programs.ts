@@ -1,6 +1,6 @@
 /** Runs the examples that are Pulumi projects of their own. */
 import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PROJECT_DIR } from "../common/project";
 
@@ -17,13 +17,20 @@ interface Server {
 interface Outputs {
     readonly endpoints: { readonly masters: readonly { readonly address: string; readonly port: number }[] };
     readonly operator?: { readonly principal: string; readonly secret: string };
+    /** PEM; empty on a site without TLS. */
+    readonly authorities?: string;
     readonly workloads?: Partial<Record<"marathon" | "metronome", Server>>;
 }
 
-/** The settings with which a program in another language finds the lab's site. */
-export function findServers({ endpoints, operator, workloads }: Outputs): Config {
+/**
+ * The settings with which a program in another language finds the lab's site.
+ * @param caFile gets the certificates of the site's authority
+ */
+export function findServers({ endpoints, operator, authorities = "", workloads }: Outputs, caFile: string): Config {
+    const scheme = authorities === "" ? "http" : "https";
+    writeFileSync(caFile, authorities);
     const masters: Server = {
-        urls: endpoints.masters.map(({ address, port }) => `http://${address}:${port}`),
+        urls: endpoints.masters.map(({ address, port }) => `${scheme}://${address}:${port}`),
         username: operator?.principal,
         password: operator?.secret,
     };
@@ -36,6 +43,7 @@ export function findServers({ endpoints, operator, workloads }: Outputs): Config
         if (server === undefined) continue;
         const { urls, username = "", password } = server;
         config[`mesos:${name}`] = urls.join(",");
+        if (urls.some((url) => url.startsWith("https:"))) config[`mesos:${name}Ca`] = caFile;
         if (password !== undefined) config[`mesos:${name}Credentials`] = `${username}:${password}`;
     }
     return config;

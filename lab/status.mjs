@@ -1,5 +1,8 @@
 // The state of a running site, from its endpoints. Every request has a time limit, because a dead host does not answer at all.
+import http from "node:http";
+import https from "node:https";
 import { connect } from "node:net";
+import { text as readText } from "node:stream/consumers";
 
 const timeoutMs = 2000;
 
@@ -24,14 +27,23 @@ export function fourLetterWord(address, port, word) {
   });
 }
 
-function fetchPath(endpoint, path, operator) {
-  const headers = operator ? { Authorization: `Basic ${Buffer.from(`${operator.principal}:${operator.secret}`).toString("base64")}` } : {};
-  const url = `${endpoint.scheme ?? "http"}://${endpoint.address}:${endpoint.port}${path}`;
-  return fetch(url, { headers, redirect: "manual", signal: AbortSignal.timeout(timeoutMs) });
+/**
+ * By TLS if the site has an authority, unless the server turns out to speak only plain text.
+ * @returns {Promise<{status: number, location?: string, body: string}>}
+ */
+async function fetchPath({ address, port, ca }, path, operator) {
+  const send = (get) => new Promise((resolve, reject) => {
+    const auth = operator && `${operator.principal}:${operator.secret}`;
+    get({ host: address, port, path, auth, ca, agent: false, signal: AbortSignal.timeout(timeoutMs) }, (reply) => {
+      readText(reply).then((body) => resolve({ status: reply.statusCode, location: reply.headers.location, body }), reject);
+    }).on("error", reject);
+  });
+  if (!ca) return send(http.get);
+  return send(https.get).catch((error) => (["ECONNRESET", "EPROTO"].includes(error.code) ? send(http.get) : Promise.reject(error)));
 }
 
 const reasonOf = (error) =>
-  error.name === "TimeoutError" ? `no answer within ${timeoutMs / 1000} s` : (error.cause?.code ?? error.code ?? error.message);
+  error.name === "AbortError" ? `no answer within ${timeoutMs / 1000} s` : (error.cause?.code ?? error.code ?? error.message);
 
 async function zookeeperStatus(endpoint) {
   const { name, address, port } = endpoint;
@@ -49,9 +61,9 @@ async function masterStatus(endpoint) {
   const { name, address, port } = endpoint;
   try {
     const [redirect, version] = await Promise.all([fetchPath(endpoint, "/redirect"), fetchPath(endpoint, "/version")]);
-    const location = redirect.headers.get("location") ?? "";
+    const location = redirect.location ?? "";
     const host = /^(?:https?:)?\/\/([^/]+)/.exec(location)?.[1] ?? "";
-    const master = { name, address, port, version: version.ok ? (await version.json()).version : undefined, sees: host };
+    const master = { name, address, port, version: version.status === 200 ? JSON.parse(version.body).version : undefined, sees: host };
     return host ? master : { ...master, error: "knows no leading master" };
   } catch (error) {
     return { name, address, port, sees: "", error: reasonOf(error) };
@@ -59,11 +71,13 @@ async function masterStatus(endpoint) {
 }
 
 /**
- * @param {{endpoints: {zookeeper: object[], masters: object[], agents: object[]}, operator?: {principal: string, secret: string}}} site
+ * @param {{endpoints: {zookeeper: object[], masters: object[], agents: object[]}, operator?: {principal: string, secret: string}, authorities?: string}} site
  *   as in the stack's outputs
  * @returns the status of each service, and `problems`: sentences, none when the site is healthy
  */
-export async function readStatus({ endpoints, operator }) {
+export async function readStatus({ endpoints: declared, operator, authorities }) {
+  const trusting = (endpoint) => ({ ...endpoint, ca: authorities });
+  const endpoints = { ...declared, masters: declared.masters.map(trusting), agents: declared.agents.map(trusting) };
   const [zookeeper, views] = await Promise.all([
     Promise.all(endpoints.zookeeper.map(zookeeperStatus)),
     Promise.all(endpoints.masters.map(masterStatus)),
@@ -88,7 +102,7 @@ async function agentStatus(leader, declared, operator) {
   if (leader) {
     try {
       const reply = await fetchPath(leader, "/slaves", operator);
-      if (reply.ok) ({ slaves } = await reply.json());
+      if (reply.status === 200) ({ slaves } = JSON.parse(reply.body));
       else error = `${leader.name} does not list its agents: HTTP ${reply.status}${reply.status === 401 ? " (the operator's credential is refused)" : ""}`;
     } catch (problem) {
       error = `${leader.name} does not list its agents: ${reasonOf(problem)}`;

@@ -17,6 +17,7 @@ import { readRoom } from "./functions/readRoom";
 import { surveyCloud } from "./functions/surveyCloud";
 import { settleRemovals } from "./functions/settleRemovals";
 import { readServiceStatus } from "./host/lostWork";
+import { ownAddressFinder } from "./host/ownAddress";
 import { InstallationSimulator } from "./host/simulation";
 import { createPluginLock, lockChanges } from "./lock/lockedTypes";
 import { authorizedKeysType } from "./resources/authorizedKeys";
@@ -65,7 +66,7 @@ async function startPlugin(): Promise<void> {
             {
                 HostConfig: hostConfigType(dependencies, readServiceStatus),
                 AuthorizedKeys: authorizedKeysType(sessionSsh),
-                Certificate: certificateType(),
+                Certificate: certificateType(ownAddressFinder(sessionSsh)),
                 CertificateAuthority: certificateAuthorityType(),
                 GeneratedSecret: generatedSecretType(sessionSsh),
                 Lookup: lookupType(openSession),

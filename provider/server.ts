@@ -245,15 +245,14 @@ export class ProviderServer {
         return response;
     }
 
-    private diff(request: rpc.DiffRequest, log: ResourceLog): rpc.DiffResponse {
+    private async diff(request: rpc.DiffRequest, log: ResourceLog): Promise<rpc.DiffResponse> {
         const before = decodeStruct(request.getOldInputs()).value;
         const after = decodeStruct(request.getNews()).value;
         const context = createContext(request, log, request.getOlds());
-        const {
-            changes,
-            replaces = [],
-            deleteBeforeReplace = false,
-        } = this.typeOf(request).diff(before, after, { ...context, id: request.getId() });
+        const type = this.typeOf(request);
+        const declared = type.diff(before, after, { ...context, id: request.getId() });
+        const outside = declared.changes.length === 0 ? await type.findOutsideChanges?.(after, context) : undefined;
+        const { changes, replaces = [], deleteBeforeReplace = false } = outside ?? declared;
         const response = new rpc.DiffResponse();
         const { DiffChanges } = rpc.DiffResponse;
         // The stack file may have returned to what is on the host. The update then ends the record.

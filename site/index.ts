@@ -67,7 +67,7 @@ export function planSite(
     if (faults.length > 0) return { issues: faults };
     const choices = new Choices(resources);
     const allWarnings = [...warnings, ...(read?.warnings ?? []), ...changes.map(describeChange)];
-    const chosen = choose(site, choices, resources, allWarnings);
+    const chosen = choose(site, choices, resources);
     const clashes = checkChosenPorts(chosen, hosts);
     if (clashes.length > 0) return { issues: clashes };
     for (const { checkDeployed } of workloads.list())

@@ -30,4 +30,4 @@ export const listPlainSecrets = (site: SiteConfig): PlainSecret[] =>
     );
 
 export const describePlainSecret = ({ what, setting, reason }: PlainSecret): string =>
-    `${what}; ${setting === undefined ? reason : `set ${setting}`}`;
+    `${what}; ${setting === undefined ? reason : `remove \`${setting}: false\``}`;

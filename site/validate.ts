@@ -30,7 +30,7 @@ import { type Check, type CheckInput, mergeRepeated, Report } from "./checks/rep
 import { checkSchedulers } from "./checks/schedulers";
 import { checkSecrets } from "./checks/secrets";
 import { checkSetup } from "./checks/setup";
-import { translateErrors } from "./checks/shape";
+import { listShapeErrors, translateErrors } from "./checks/shape";
 import { correctSpellings } from "./checks/spellings";
 import { checkTaskUsers } from "./checks/taskUsers";
 import { checkVirtualMachines } from "./checks/virtualMachines";
@@ -38,6 +38,7 @@ import { checkWork } from "./checks/work";
 import { checkDomains } from "./checks/zones";
 import { checkZooKeeper } from "./checks/zookeeper";
 import { formatPath } from "./fieldPath";
+import { withDefaultTls } from "./plan/defaultTls";
 import { expandHosts, type Host } from "./plan/hosts";
 import { checkRehearsal, omitDroppedErrors, rehearseSite } from "./plan/rehearsal";
 import { withTaskUsers } from "./plan/taskUsers";
@@ -157,7 +158,10 @@ function findReferencedSection(code: string): string | undefined {
 const completeSite = (parsed: SiteConfig, declared: SiteDeclaration): SiteConfig =>
     workloads
         .list()
-        .reduceRight((site, { complete }) => complete?.(site, declared) ?? site, withTaskUsers(parsed, declared));
+        .reduceRight(
+            (site, { complete }) => complete?.(site, declared) ?? site,
+            withTaskUsers(withDefaultTls(parsed, declared), declared),
+        );
 
 /** For one use, generating code costs more than it saves. */
 const parseShape = (config: unknown) => siteSchema().safeParse(config, { jitless: true });
@@ -181,7 +185,7 @@ function validateConfig(config: unknown): ValidatedSite {
         }
         return { site, hosts, issues, warnings: report.warnings };
     }
-    const errors = parsed.error.issues;
+    const errors = listShapeErrors(parsed.error);
     const issues = translateErrors(errors, config);
     const repaired = repairSite(config, errors);
     if (repaired === undefined) return { hosts: new Map(), issues, warnings: [] };

@@ -62,8 +62,11 @@ export async function readStackSecrets(
         return completePlan(plan, { principal, secret: recorded.secrets[secret] ?? "" }, authorities);
     }
     const operator = (await tryStackOutput(state, "operator", "the operator's credential")) as Credential | undefined;
+    // One warning is enough if the state cannot be read.
     const authorities =
-        plan.certificates && (await tryStackOutput(state, "authorities", "the certificates of the site's authority"));
+        operator &&
+        plan.certificates &&
+        (await tryStackOutput(state, "authorities", "the certificates of the site's authority"));
     const agentsShareLogin = operator && (await isOnAgents(state, operator));
     return { ...completePlan(plan, operator, authorities), agentsShareLogin };
 }

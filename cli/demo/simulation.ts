@@ -85,7 +85,7 @@ export function createSimulatedTypes(): Readonly<Record<string, ResourceType>> {
     });
     return {
         ...Object.fromEntries(recorded.map((name) => [name, recordedType])),
-        Certificate: certificateType(),
+        Certificate: certificateType(() => Promise.reject(new Error("simulated hosts have no DNS names"))),
         CertificateAuthority: certificateAuthorityType(),
         GeneratedSecret: generatedSecretType(clients.ssh),
         HostConfig: {

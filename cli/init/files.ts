@@ -1,6 +1,5 @@
 /** The files of a new site's repository. */
 import { basename } from "node:path";
-import { isDnsName } from "../../site/plan/addresses";
 import { suggestedSources } from "../../site/plan/schedulerInstall";
 import { dockerPackages } from "../../site/plan/systems";
 import { readPlainScalar } from "../../site/stackFile/engineScalars";
@@ -81,11 +80,8 @@ export function renderStack(
     const keys = virtual.publicKey === undefined ? "" : `, authorizedKeys: {admin: ${quote(virtual.publicKey)}}`;
     const hasOldZooKeeper = [system, ...masters.map((address) => systems?.get(address))].some(lacksZooKeeperTls);
     const zookeeperTls = hasOldZooKeeper
-        ? "# This system's ZooKeeper is too old for `tls`; a `tarball` brings a newer one (docs/runbooks/tls.md)."
-        : "tls: {mode: required}";
-    const mesosTls = [...masters, ...agents].some(isDnsName)
-        ? "# Mesos can use `tls` once each host has an IP address as its `address` (docs/runbooks/tls.md)."
-        : "tls: {mode: offered} # `required` also refuses plain text, which Docker's executors need";
+        ? "      tls: false # this system's ZooKeeper is too old for it; a `tarball` brings a newer one (docs/runbooks/tls.md)\n"
+        : "";
     return `${stackHeader}config:
   pulumi-mesos:site:
     cluster: ${readPlainScalar(name) === name ? name : quote(name)}
@@ -99,7 +95,6 @@ ${virtual.hosts}${hosts.join("")}    frameworks: {marathon: {roles: [services]},
     # This is its makers' image, which we could not try:
     # marathon:
     #   members: [mesos1]
-    #   tls: {issuer: site}
     #   ${suggestedSources.marathon}
     # apps: [apps]
     # loadBalancer: {hosts: [mesos1]}
@@ -107,18 +102,12 @@ ${virtual.hosts}${hosts.join("")}    frameworks: {marathon: {roles: [services]},
     # It has no password; \`access\` limits who may connect:
     # metronome:
     #   members: [mesos1]
-    #   tls: {issuer: site}
     #   ${suggestedSources.metronome}
     # jobs: [jobs]
-    # The site's own authority signs the certificates for each \`tls\`, and \`up\` renews them: run it at least every three weeks.
-    certificates: {authority: {protect: false}} # set it to true once browsers or scripts trust the authority
-    pages: {tls: {mode: required}} # of campaigns, builds and frameworks; docs/logins.md adds a domain and logins
     zookeeper:
       members: {${members}}
-      ${zookeeperTls}
-    masters:
+${zookeeperTls}    masters:
       members: [${formatGroup("mesos", masterCount)}]
-      ${mesosTls}
 ${pools === "" ? "" : "    pools:\n"}${pools}`;
 }
 

@@ -11,8 +11,10 @@ import {
 } from "../../site/plan/certificates";
 import type { CertificatesPlan } from "../../site/plan/types";
 import { findSiteKey, readStackValue } from "./stackConfig";
+import type { IHost } from "./host";
 import { protectIf } from "./protection";
 import { findScope, scopedName } from "./scope";
+import { hostConnection } from "./serviceHost";
 
 /** The certificates that `adopt` has read from the hosts, by server. They decide which resources the program registers. */
 function readAdoptedCertificates(key: string): AdoptedCertificates {
@@ -31,6 +33,7 @@ export class SiteCertificates extends pulumi.ComponentResource {
         name: string,
         plan: CertificatesPlan,
         laggingHosts: readonly string[],
+        hosts: ReadonlyMap<string, IHost>,
         opts?: pulumi.ComponentResourceOptions,
     ) {
         super("pulumi-mesos:shared:SiteCertificates", name, {}, opts);
@@ -55,11 +58,16 @@ export class SiteCertificates extends pulumi.ComponentResource {
         const signingArgs = { organisation: authorityArgs.organisation, authority: { certificate, key } };
         const adopted = readAdoptedCertificates(adoptedKey);
         const values = new Map([[authoritiesValue, this.trusted]]);
-        for (const { name: server, ...args } of plan.servers) {
+        for (const { name: server, namedHost: host, ...args } of plan.servers) {
+            const namedHost = host && { ...host, connection: hostConnection(host, { hosts }) };
             const existing = adopted[server];
             const signed =
                 existing === undefined
-                    ? new Certificate(scopedName(this, server), { ...args, ...signingArgs }, { parent: this })
+                    ? new Certificate(
+                          scopedName(this, server),
+                          { ...args, namedHost, ...signingArgs },
+                          { parent: this },
+                      )
                     : { certificate: pulumi.output(existing.certificate), key: pulumi.secret(existing.key) };
             values.set(certificateValue(server), signed.certificate);
             values.set(privateKeySecret(server), signed.key);

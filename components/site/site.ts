@@ -136,7 +136,13 @@ export class Site {
         const recorded = site.state.isOutdated === true ? [] : readRecorded(findScope(layout.owner));
         const certificates =
             plan.certificates &&
-            new SiteCertificates(scoped("certificates"), plan.certificates, findLaggingHosts(plan, recorded), options);
+            new SiteCertificates(
+                scoped("certificates"),
+                plan.certificates,
+                findLaggingHosts(plan, recorded),
+                machines.hosts,
+                options,
+            );
         this.secrets = new SiteSecrets(
             scoped("secrets"),
             plan.secrets,

@@ -8,7 +8,7 @@ const site = new MesosSite();
 new local.Command("masters", {
     create: "cat >masters.txt",
     delete: "rm -f masters.txt",
-    stdin: site.masters.endpoints.map(({ address, port }) => `http://${address}:${port}\n`).join(""),
+    stdin: site.masters.endpoints.map(({ address, port }) => `https://${address}:${port}\n`).join(""),
 });
 
 export const endpoints = site.endpoints;

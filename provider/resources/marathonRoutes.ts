@@ -1,6 +1,6 @@
 /** An app's addresses at the load balancers: refuses those that it would not get, and waits until a deleted app has given them up. */
 import { listAppAddresses } from "../../clients/marathon/balancer/addresses";
-import { type BalancerFacts, readBalancerLabels } from "../../clients/marathon/balancer/labels";
+import { type BalancerFacts, findPlainLogins, readBalancerLabels } from "../../clients/marathon/balancer/labels";
 import { readLabelledApp } from "../../clients/marathon/balancer/ports";
 import type { AskBalancers, Balancers } from "../../clients/marathon/balancer/serving";
 import type { MarathonClient } from "../../clients/marathon/client";
@@ -60,13 +60,12 @@ function listClaims(apps: readonly JsonObject[], facts: BalancerFacts): Readonly
 function listRefusals(app: JsonObject | undefined, facts: BalancerFacts): string[] {
     if (app === undefined) return [];
     const labelled = readLabelledApp(app);
-    return readBalancerLabels(labelled, facts)
-        .findings.filter(({ kind, label }) => kind === "refused" && labelled.labels[label] !== UNKNOWN)
-        .map(({ label, message, allowed, fix }) =>
-            [`${label}: ${message}`, allowed && `allowed: ${allowed}`, fix && `fix: ${fix}`]
-                .filter(Boolean)
-                .join("\n  "),
-        );
+    const refused = readBalancerLabels(labelled, facts).findings.filter(
+        ({ kind, label }) => kind === "refused" && labelled.labels[label] !== UNKNOWN,
+    );
+    return [...refused, ...findPlainLogins(labelled, facts)].map(({ label, message, allowed, fix }) =>
+        [`${label}: ${message}`, allowed && `allowed: ${allowed}`, fix && `fix: ${fix}`].filter(Boolean).join("\n  "),
+    );
 }
 
 /** Refuses what a definition adds to the faults of the running one. Labels apply at once, so clients would lose the old tasks too. */

@@ -65,6 +65,8 @@ export interface ResourceType {
         context: Context,
     ): CheckFailure[] | CheckResult | Promise<CheckFailure[] | CheckResult>;
     diff(before: Properties, after: Properties, context: Context): DiffResult;
+    /** If `diff` has found nothing: changes outside the stack that must not wait for a refresh. @default - none */
+    findOutsideChanges?(inputs: Properties, context: Context): Promise<DiffResult>;
     /** With `preview` it changes nothing, and may leave out outputs that are not known yet. */
     create(inputs: Properties, preview: boolean, context: Context): Promise<State>;
     /** For a creation that is pending: whether an earlier state has made it already, as before `adopt`. @default - never */

@@ -132,6 +132,8 @@ export interface CertificateArgs {
     readonly names: readonly string[];
     /** Its lifetime, days, but no longer than the authority's; it is renewed when a third is left. */
     readonly days: number;
+    /** A host whose `address` is a DNS name. The certificate also gets the IP address that the host finds for it. @default - none */
+    readonly namedHost?: SecretHolderArgs;
 }
 
 /** A key and its certificate, signed by an authority. */

@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { formatPath } from "../fieldPath";
 import { isWithin } from "../plan/addresses";
-import { SITE_CERTIFICATE } from "../plan/balancerTls";
+import { listHttpsNames, SITE_CERTIFICATE } from "../plan/balancerTls";
 import { mesosDnsSettings } from "../plan/mesosDns";
 import { resolveFailureDomain } from "../plan/openstack";
 import type { SiteConfig } from "../schema";
@@ -68,7 +68,14 @@ function checkMesosDnsAddresses({ site, hosts, uses }: CheckInput, report: Repor
     }
 }
 
-function checkBalancerCertificates({ loadBalancer }: SiteConfig, report: Report): void {
+function checkBalancerCertificates(site: SiteConfig, report: Report): void {
+    const { loadBalancer } = site;
+    const [needed] = loadBalancer !== undefined && loadBalancer.tls === undefined ? listHttpsNames(site) : [];
+    if (needed !== undefined)
+        report.addError("TLS_NEEDED", "loadBalancer.tls", `${needed} is served only by HTTPS`, {
+            value: false,
+            fix: "remove `tls: false`; if its port is in use, set `tls.port`",
+        });
     for (const [name, { certificate }] of Object.entries(loadBalancer?.tls?.certificates ?? {})) {
         const path = formatPath(["loadBalancer", "tls", "certificates", name]);
         if (!/^[a-z0-9][a-z0-9.-]*$/.test(name) || name === SITE_CERTIFICATE)

@@ -1,6 +1,5 @@
 /** `masters.tls`: what TLS between masters, agents and executors requires. */
 import { formatPath } from "../fieldPath";
-import { isDnsName } from "../plan/addresses";
 import { declaredVersion } from "../plan/distribution";
 import { executorSocket } from "../plan/mesosTls";
 import type { PoolConfig } from "../schema";
@@ -39,30 +38,11 @@ function checkPoolTls(name: string, pool: PoolConfig, mode: "offered" | "require
         );
 }
 
-/** Masters and agents announce themselves by IP address, and clients verify their certificates by it. */
-function checkNamedHosts({ hosts, uses }: CheckInput, report: Report): void {
-    const servers = uses.filter(({ role }) => role === "mesosMaster" || role === "mesosAgent");
-    const named = servers.flatMap(({ host }) => hosts.get(host) ?? []).filter(({ address }) => isDnsName(address));
-    for (const { path, address } of new Map(named.toReversed().map((host) => [host.path, host])).values())
-        report.addError(
-            "TLS_ADDRESS",
-            `${path}.address`,
-            "with `masters.tls`, the certificate of a master or an agent must have its IP address",
-            {
-                value: address,
-                allowed: "an IPv4 address",
-                fix: "write the IP address here, and the name in `hostname`",
-            },
-        );
-}
-
 /** Checks `masters.tls`. */
-export function checkMesosTls(input: CheckInput, report: Report): void {
-    const { site } = input;
+export function checkMesosTls({ site }: CheckInput, report: Report): void {
     const { masters, pools } = site;
     const { tls, existing } = masters;
     if (tls === undefined) return;
-    checkNamedHosts(input, report);
     if (existing !== undefined)
         report.addError("TLS_WHICH", "masters.tls", "existing masters have certificates of their own, or none", {
             fix: "remove this setting: the agents of this site can use only plain text with existing masters",
@@ -74,6 +54,7 @@ export function checkMesosTls(input: CheckInput, report: Report): void {
             report.addError("TLS_VERSION", `${path}.version`, "its executors cannot connect to agents with TLS", {
                 value: version,
                 allowed: `${firstVersion} or newer`,
+                fix: "upgrade Mesos, or accept plain text with `masters.tls: false`",
             });
     }
     for (const [name, pool] of Object.entries(pools)) checkPoolTls(name, pool, tls.mode, report);

@@ -12,6 +12,11 @@ function checkDomain({ site }: CheckInput, domain: string, report: Report): void
             value: domain,
             fix: "declare `loadBalancer`, or remove `domain`",
         });
+    if (site.pages?.tls === undefined)
+        report.addError("PAGES_DOMAIN", "pages.tls", "the load balancers reach the pages only by HTTPS", {
+            value: false,
+            fix: "remove `tls: false`, or remove `domain`",
+        });
     const pages = listPlacedPages(site);
     if (pages.length === 0)
         report.addWarning("PAGES_DOMAIN", "pages.domain", "the site has no page to serve there", {

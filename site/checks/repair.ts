@@ -2,7 +2,7 @@
 import type * as z from "zod";
 import type { SiteConfig } from "../schema";
 import { siteSchema } from "../workloads/siteSchema";
-import { type FieldPath, schemasAt, valueAt } from "./shape";
+import { type FieldPath, listShapeErrors, schemasAt, valueAt } from "./shape";
 
 type ZodIssues = z.core.$ZodError["issues"];
 
@@ -62,7 +62,7 @@ export function repairSite(config: unknown, errors: ZodIssues): SiteConfig | und
         repaired = repairOnce(repaired, remaining);
         const parsed = siteSchema().safeParse(repaired);
         if (parsed.success) return parsed.data;
-        remaining = parsed.error.issues;
+        remaining = listShapeErrors(parsed.error);
     }
     return undefined;
 }

@@ -122,6 +122,14 @@ function findMeantKey(key: string, known: readonly string[]): string | undefined
     return findNearest(key, known) ?? known.find((name) => withoutUnit(name) === withoutUnit(key));
 }
 
+/** For a `tls`, which is a boolean or a map, zod reports only that neither fits. This takes the errors inside the map instead. */
+export const listShapeErrors = ({ issues }: z.core.$ZodError): z.core.$ZodIssue[] =>
+    issues.flatMap((error) => {
+        const inner = error.code === "invalid_union" && error.path.at(-1) === "tls" ? (error.errors[1] ?? []) : [];
+        const isMap = inner.some(({ code, path }) => path.length > 0 || code === "unrecognized_keys");
+        return isMap ? inner.map((one) => ({ ...one, path: [...error.path, ...one.path] })) : error;
+    });
+
 /** Translates the errors of zod. Several unknown keys become an issue each; a misspelt key is not also reported as missing. */
 export function translateErrors(errors: readonly z.core.$ZodIssue[], config: unknown): Issue[] {
     const meantPaths = new Set<string>();

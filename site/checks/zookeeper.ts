@@ -88,6 +88,7 @@ function checkEnsembleTls({ tls, existing, version }: ZooKeeperConfig, report: R
         report.addError("TLS_VERSION", "zookeeper.version", "this version does not support TLS between members", {
             value: version,
             allowed: "3.5.5 or newer",
+            fix: "upgrade ZooKeeper, or accept plain text with `zookeeper.tls: false`",
         });
 }
 

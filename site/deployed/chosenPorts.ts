@@ -1,7 +1,6 @@
 /** Ports that the stack file may leave open. Each is chosen once and recorded, so that a new neighbor never moves it. */
 import { createHash } from "node:crypto";
 import type { RecordedResource } from "../../clients/pulumiState";
-import type { Issue } from "../../common/issue";
 import { includesNumber, type NumberRange, parseRange } from "../../common/ranges";
 import { hostUses, poolOf } from "../checks/hostUses";
 import { formatPath } from "../fieldPath";
@@ -84,12 +83,7 @@ export function choosePorts(site: SiteConfig, choices: Choices, resources: reado
 }
 
 /** The site with all that the planner chooses for it. */
-export function choose(
-    site: SiteConfig,
-    choices: Choices,
-    resources: readonly RecordedResource[] = [],
-    warnings: Issue[] = [],
-): SiteConfig {
-    const chosen = workloads.list().reduce((one, workload) => workload.choose?.(one, choices, warnings) ?? one, site);
+export function choose(site: SiteConfig, choices: Choices, resources: readonly RecordedResource[] = []): SiteConfig {
+    const chosen = workloads.list().reduce((one, workload) => workload.choose?.(one, choices) ?? one, site);
     return choosePorts(chosen, choices, resources);
 }

@@ -3,7 +3,6 @@ import type { X509Certificate } from "node:crypto";
 import type { NamedCertificate } from "../../programs/exporter/settings";
 import { parseCertificates } from "../checks/certificates";
 import type { SiteConfig } from "../schema";
-import { balancerTlsSchema } from "../schema/certificates";
 import { listNeeds } from "../workloads/workload";
 
 type TlsConfig = NonNullable<NonNullable<SiteConfig["loadBalancer"]>["tls"]>;
@@ -32,15 +31,17 @@ const isGivenFor = (given: BalancerTlsPlan["given"], host: string): boolean =>
         ({ certificate }) => parseLeaf(certificate)?.checkHost(host.replace("*", "any-name")) !== undefined,
     );
 
+/** The host names that pages and workloads serve only by HTTPS. */
+export function listHttpsNames(site: SiteConfig): string[] {
+    const domain = site.pages?.domain;
+    return [...listNeeds(site, "httpsNames"), ...(domain === undefined ? [] : [domain, `*.${domain}`])];
+}
+
 /** The site may have faults. @returns undefined if the load balancers have no TLS */
 export function planBalancerTls(site: SiteConfig): BalancerTlsPlan | undefined {
-    const { loadBalancer } = site;
-    if (loadBalancer === undefined) return undefined;
-    const domain = site.pages?.domain;
-    const needed = [...listNeeds(site, "httpsNames"), ...(domain === undefined ? [] : [domain, `*.${domain}`])];
-    if (loadBalancer.tls === undefined && needed.length === 0) return undefined;
-    const { port, names, certificates: given } = loadBalancer.tls ?? balancerTlsSchema.parse({});
-    const signed = [...names, ...needed.filter((name) => !isGivenFor(given, name))];
+    if (site.loadBalancer?.tls === undefined) return undefined;
+    const { port, names, certificates: given } = site.loadBalancer.tls;
+    const signed = [...names, ...listHttpsNames(site).filter((name) => !isGivenFor(given, name))];
     return { port, given, signedNames: signed.length > 0 || Object.keys(given).length === 0 ? signed : undefined };
 }
 

@@ -2,10 +2,11 @@
 import { BALANCER_NAME, pageCertificateName } from "../../programs/pages/settings";
 import type { SiteConfig } from "../schema";
 import { BROWSER_DAYS } from "../schema/certificates";
+import { isDnsName } from "./addresses";
 import { planBalancerTls } from "./balancerTls";
 import type { PlanContext } from "./context";
 import { managedFile } from "./files";
-import { resolveMembers } from "./hosts";
+import { type Host, resolveMembers } from "./hosts";
 import { listPlacedPages } from "./placements";
 import { fillSecrets, secretMark, valueMark } from "./secrets";
 import type { CertificatesPlan, HostSpec, ManagedFile, QuorumMember, SecretPlan, SitePlan } from "./types";
@@ -82,6 +83,13 @@ function planCertificate(
     };
 }
 
+/** Mesos and ZooKeeper verify a peer by its IP address. The plugin adds that for a host with a DNS name. */
+function withOwnAddress(certificate: CertificatePlan, host: Host | undefined): CertificatePlan {
+    if (host === undefined || !isDnsName(host.address)) return certificate;
+    const { name, connection, offline } = host;
+    return { ...certificate, namedHost: { host: name, connection, offline } };
+}
+
 /** @returns undefined if no server uses the site's own authority */
 export function planCertificates(context: Hosts): CertificatesPlan | undefined {
     const { cluster, certificates } = context.site;
@@ -116,7 +124,10 @@ function mesosCertificates({ site, hosts }: Hosts): CertificatePlan[] {
     const schedulers = [...(site.marathon?.members ?? []), ...(site.metronome?.members ?? [])];
     const users = resolveMembers([...members, ...pools, ...schedulers], hosts);
     return [...new Map(users.map((user) => [user.name, user])).values()].map((user) =>
-        planCertificate(site, "mesos", user, masters.has(user.name) ? tls.names : []),
+        withOwnAddress(
+            planCertificate(site, "mesos", user, masters.has(user.name) ? tls.names : []),
+            hosts.get(user.name),
+        ),
     );
 }
 
@@ -124,7 +135,9 @@ function mesosCertificates({ site, hosts }: Hosts): CertificatePlan[] {
 function zookeeperCertificates({ site, hosts }: Hosts): CertificatePlan[] {
     const { tls, members = {} } = site.zookeeper;
     if (tls === undefined) return [];
-    return resolveMembers(Object.keys(members), hosts).map((member) => planCertificate(site, "zookeeper", member));
+    return resolveMembers(Object.keys(members), hosts).map((member) =>
+        withOwnAddress(planCertificate(site, "zookeeper", member), hosts.get(member.name)),
+    );
 }
 
 function balancerCertificates({ site, hosts }: Hosts): CertificatePlan[] {
@@ -137,7 +150,7 @@ function balancerCertificates({ site, hosts }: Hosts): CertificatePlan[] {
 
 /** Each page has its own, and the load balancers have one with which they call the pages. */
 function pageCertificates({ site, hosts }: Hosts): CertificatePlan[] {
-    if (site.pages === undefined) return [];
+    if (site.pages?.tls === undefined) return [];
     const days = lifetimeDays(site);
     const balancers = site.pages.domain === undefined ? [] : (site.loadBalancer?.hosts ?? []);
     return [

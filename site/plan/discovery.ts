@@ -114,7 +114,7 @@ function followerFiles(
     };
 }
 
-const certificatePath = (name: string): string => `/etc/pulumi-mesos/balance-certificate-${name}.pem`;
+export const certificatePath = (name: string): string => `/etc/pulumi-mesos/balance-certificate-${name}.pem`;
 const certificateList = "/etc/pulumi-mesos/balance-certificates";
 
 const tlsSettings = (tls: BalancerTlsPlan): BalancerTls => ({

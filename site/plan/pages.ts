@@ -31,7 +31,7 @@ const listOwnUrls = ({ hostNames, port }: PlacedPage, hosts: Hosts): string[] =>
 
 /** @param own one of {@link listOwnUrls} */
 function findUserUrl(site: SiteConfig, { name, isFront }: Page, own: string): string {
-    const direct = site.pages?.tls.mode === "required" ? own.replace(/^http/, "https") : own;
+    const direct = site.pages?.tls?.mode === "required" ? own.replace(/^http/, "https") : own;
     return domainUrl(site, isFront === true ? "" : name) ?? direct;
 }
 
@@ -45,7 +45,7 @@ export function frontPageUrl(site: SiteConfig, hosts: Hosts): string | undefined
 }
 
 export function planPages(site: SiteConfig, hosts: Hosts): PagesPlan | undefined {
-    if (site.pages === undefined) return undefined;
+    if (site.pages?.tls === undefined || listPlacedPages(site).length === 0) return undefined;
     const pairs = listPlacedPages(site).flatMap((page) =>
         listOwnUrls(page, hosts).map((own) => [own, findUserUrl(site, page, own)] as const),
     );
@@ -66,7 +66,7 @@ export const listBalancedPages = (site: SiteConfig, domain: string, hosts: Hosts
     }));
 
 function planAccessFiles({ pages }: SiteConfig, page: PlacedPage, host: string): HostSpec["files"] {
-    if (pages === undefined) return {};
+    if (pages?.tls === undefined) return {};
     const { port, user, owners = [], publicPath } = page;
     const { login } = pages;
     const access: PageAccess = {

@@ -210,6 +210,8 @@ export interface CertificatesPlan {
         /** Addresses and host names. */
         readonly names: readonly string[];
         readonly days: number;
+        /** Set if peers verify it by an IP address that only its host knows. */
+        readonly namedHost?: Pick<HostSpec, "host" | "connection" | "offline">;
     }[];
 }
 

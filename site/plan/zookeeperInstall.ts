@@ -15,7 +15,8 @@ export interface ZooKeeperInstall extends Pick<HostSpec, "packages" | "artifacts
 }
 
 function findUnsupported(hasTls: boolean): Preflight["unsupported"] {
-    const noTls = "its ZooKeeper 3.4 has no TLS; set zookeeper.tarball";
+    const noTls =
+        "its ZooKeeper 3.4 has no TLS; set zookeeper.tarball, or accept plain text with `zookeeper.tls: false`";
     return {
         dnf: "it has no package libzookeeper-java; set zookeeper.tarball",
         ...(hasTls && { debian11: noTls, ubuntu20: noTls, ubuntu22: noTls }),

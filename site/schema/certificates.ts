@@ -32,65 +32,82 @@ const additionalNames = (servers: string) =>
             `Additional names and addresses of the ${servers}, e.g. of a proxy in front of them. A certificate always has its host's name and address.`,
         );
 
-export const tlsSchema = z
-    .discriminatedUnion("issuer", [
-        z.strictObject({
-            issuer: z.literal("given").optional().describe("Use the certificate that is given here. Default: `given`."),
-            certificate: z
-                .string()
-                .describe(
-                    "Certificate of the servers in PEM format, followed by any intermediate certificates. All members share it, so it must contain the address of each.",
-                ),
-            keySecret,
-            ca: authorityCertificates("the certificate"),
-        }),
-        z.strictObject({
-            issuer: z
-                .literal("site")
-                .describe(
-                    "Let the site's own authority sign a certificate for each member, and renew it (see `certificates`).",
-                ),
-            names: additionalNames("servers"),
-        }),
-    ])
-    .describe("Serve HTTPS on `port`, and no HTTP. Default: HTTP.");
+/**
+ * A field `tls`. It may also be `true`, which means `{}`, or `false`, which is parsed as undefined. `withDefaultTls` fills in those that
+ * the file leaves out.
+ */
+export const tlsField = <Settings extends z.ZodType>(settings: Settings, description: string) =>
+    z
+        .union([z.boolean(), settings])
+        .transform((value): z.output<Settings> | undefined => {
+            if (value === false) return undefined;
+            return value === true ? settings.parse({}) : value;
+        })
+        .optional()
+        .describe(description);
+
+const givenFields = {
+    certificate: z
+        .string()
+        .describe(
+            "Your own certificate for the servers in PEM format, followed by any intermediate certificates. All members share it, so it must contain the address of each.",
+        ),
+    keySecret,
+    ca: authorityCertificates("the certificate"),
+};
+
+const issuedSchema = z.discriminatedUnion("issuer", [
+    z.strictObject({ issuer: z.literal("given"), ...givenFields }),
+    z.strictObject({ issuer: z.literal("site"), names: additionalNames("servers") }),
+]);
+
+export const schedulerTlsSchema = z
+    .strictObject({
+        issuer: z
+            .enum(["site", "given"])
+            .describe(
+                "`site`: the site's own authority signs a certificate for each member (see `certificates`). `given`: use `certificate`. Default: `given` if there is a `certificate`, otherwise `site`.",
+            ),
+        names: z.array(subjectName).describe(additionalNames("servers").description ?? ""),
+        ...givenFields,
+    })
+    .partial()
+    .transform((tls) => {
+        const isGiven = tls.certificate !== undefined || tls.keySecret !== undefined;
+        return { ...tls, issuer: tls.issuer ?? (isGiven ? "given" : "site") } as z.input<typeof issuedSchema>;
+    })
+    .pipe(issuedSchema);
 
 /** There is no variant with a given certificate: each host needs one of its own. */
-export const mesosTlsSchema = z
-    .strictObject({
-        mode: z
-            .enum(["offered", "required"])
-            .describe(
-                "`offered`: use TLS with peers that support it, and plain text with others. `required`: refuse plain text. A running site can only move one step in each `up`: from no TLS to `offered` to `required`, or back.",
-            ),
-        names: additionalNames("masters"),
-    })
-    .describe(
-        "TLS between masters, agents, executors and frameworks. The site's own authority signs a certificate for each host (see `certificates`). Default: plain text.",
-    );
+export const mesosTlsSchema = z.strictObject({
+    mode: z
+        .enum(["offered", "required"])
+        .optional()
+        .describe(
+            "`required`: refuse plain text. `offered`: use TLS with peers that support it, and plain text with others. A running site can only move one step in each `up`: from no TLS to `offered` to `required`, or back. Default: `required`, or `offered` if a pool has the containerizer `docker`.",
+        )
+        .transform((mode) => mode ?? "required"),
+    names: additionalNames("masters"),
+});
 
 const givenCertificateSchema = z.strictObject({
     certificate: z.string().describe("Certificate in PEM format, followed by any intermediate certificates."),
     keySecret,
 });
 
-export const balancerTlsSchema = z
-    .strictObject({
-        port: tcpPort("for HTTPS to apps with a host name", 443),
-        names: z
-            .array(subjectName)
-            .default([])
-            .describe(
-                "Host names of apps, such as `*.apps.example.org`, for which the site's own authority signs a certificate (see `certificates`). Those of JupyterLabs are added, unless one of your certificates has them.",
-            ),
-        certificates: z
-            .record(z.string(), givenCertificateSchema)
-            .default({})
-            .describe("Your own certificates, by a name of your choice."),
-    })
-    .describe(
-        "Serve apps by HTTPS too, with the certificate for the name that the client asks for (SNI). Default: no TLS, unless JupyterLab uses it.",
-    );
+export const balancerTlsSchema = z.strictObject({
+    port: tcpPort("for HTTPS to apps with a host name", 443),
+    names: z
+        .array(subjectName)
+        .default([])
+        .describe(
+            "Host names of apps, such as `*.apps.example.org`, for which the site's own authority signs a certificate (see `certificates`). Those of JupyterLabs are added, unless one of your certificates has them.",
+        ),
+    certificates: z
+        .record(z.string(), givenCertificateSchema)
+        .default({})
+        .describe("Your own certificates, by a name of your choice."),
+});
 
 /** The longest lifetime that Apple's systems accept, even from a private authority. */
 export const BROWSER_DAYS = 825;
@@ -125,11 +142,11 @@ export const certificatesSchema = z
                     1,
                 ),
                 protect: booleanField(
-                    "Make `pulumi-mesos up` and `pulumi-mesos destroy` refuse to delete the authority, because all clients would have to trust a new one.",
-                    true,
+                    "Make `pulumi-mesos up` and `pulumi-mesos destroy` refuse to delete the authority, even with the consent to destroy the site. Clients would have to trust a new one.",
+                    false,
                 ),
             })
             .prefault({})
-            .describe("The site's own certificate authority. It is created when the first `tls` field needs it."),
+            .describe("The site's own certificate authority. A site without any TLS has none."),
     })
     .describe("Certificates that the site's own authority signs, for every `tls` field that uses it.");

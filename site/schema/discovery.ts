@@ -1,6 +1,6 @@
 /** `loadBalancer` and `discovery`: access to Marathon's apps by port, host name or DNS name. */
 import * as z from "zod";
-import { balancerTlsSchema } from "./certificates";
+import { balancerTlsSchema, tlsField } from "./certificates";
 import {
     absolutePath,
     durationSec,
@@ -36,7 +36,10 @@ export const loadBalancerSchema = z
             "Serve the apps whose label `HAPROXY_GROUP` has this value; `*` stands for every group.",
         ).default("external"),
         httpPort: tcpPort("for apps with a host name (label `HAPROXY_0_VHOST`)", 80),
-        tls: balancerTlsSchema.optional(),
+        tls: tlsField(
+            balancerTlsSchema,
+            "Serve apps by HTTPS too, with the certificate for the name that the client asks for (SNI). `false`: only HTTP. Default: on.",
+        ),
         servicePorts: z
             .array(portRange)
             .default(["10000-20000"])

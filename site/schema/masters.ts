@@ -1,6 +1,6 @@
 /** `masters`: the Mesos masters. */
 import * as z from "zod";
-import { mesosTlsSchema } from "./certificates";
+import { mesosTlsSchema, tlsField } from "./certificates";
 import { setupSteps } from "./setup";
 import {
     absolutePath,
@@ -43,7 +43,10 @@ export const mastersSchema = z
                 "Number of registry replicas that must agree. Set it only while you add or remove masters (docs/operational-guide.md of Mesos). Default: more than half of the *masters*, floor(n/2)+1.",
             ),
         port: tcpPort("of the masters", 5050),
-        tls: mesosTlsSchema.optional(),
+        tls: tlsField(
+            mesosTlsSchema,
+            "TLS between masters, agents, executors and frameworks. The site's own authority signs a certificate for each host (see `certificates`). `false`: plain text. Default: on, unless the masters are `existing`.",
+        ),
         workDir: absolutePath("Directory of the registry (replicated log), which is the masters' only state.").default(
             "/var/lib/mesos/master",
         ),

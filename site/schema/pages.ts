@@ -1,6 +1,6 @@
 /** `pages`: TLS for the site's own HTTP servers, one domain for them, and logins. */
 import * as z from "zod";
-import { authorityCertificates } from "./certificates";
+import { authorityCertificates, tlsField } from "./certificates";
 import { releaseArchive } from "./distribution";
 import { absolutePath, durationSec, nonEmptyText, rolloutFields, tcpPort } from "./values";
 
@@ -53,18 +53,21 @@ const loginSchema = z
         "People [log in](logins.md) at an OpenID Connect issuer, through oauth2-proxy on each load balancer. It needs `domain`. Default: no logins.",
     );
 
+export const pagesTlsSchema = z.strictObject({
+    mode: z
+        .enum(["offered", "required"])
+        .default("required")
+        .describe(
+            "`offered`: each server speaks HTTPS beside HTTP, on the same port. `required`: it also refuses tokens that arrive by HTTP. Either can be set at any time, and no page restarts.",
+        ),
+});
+
 export const pagesSchema = z
     .strictObject({
-        tls: z
-            .strictObject({
-                mode: z
-                    .enum(["offered", "required"])
-                    .describe(
-                        "`offered`: each server speaks HTTPS beside HTTP, on the same port. `required`: it also refuses tokens that arrive by HTTP. Either can be set at any time, and no page restarts.",
-                    ),
-            })
-            .default({ mode: "offered" })
-            .describe("The site's own authority signs a certificate for each server (see `certificates`)."),
+        tls: tlsField(
+            pagesTlsSchema,
+            "HTTPS. The site's own authority signs a certificate for each server (see `certificates`). `false`: only HTTP. Default: on.",
+        ),
         domain: z
             .string()
             .regex(/^(?=.*[a-z])([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z0-9]([a-z0-9-]*[a-z0-9])?$/, {
@@ -77,5 +80,5 @@ export const pagesSchema = z
         login: loginSchema.optional(),
     })
     .describe(
-        "The site's own HTTP servers: the front page, and the pages of campaigns, builds, deliveries, frameworks and the autoscaler. Default: plain HTTP.",
+        "The site's own HTTP servers: the front page, and the pages of campaigns, builds, deliveries, frameworks and the autoscaler.",
     );

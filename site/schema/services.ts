@@ -1,7 +1,7 @@
 /** `marathon` and `metronome`, their apps and jobs, and what Mesos itself enforces: quotas, weights, reservations, maintenance. */
 import * as z from "zod";
 import { parseCidr } from "../plan/addresses";
-import { authorityCertificates, secretName, tlsSchema } from "./certificates";
+import { authorityCertificates, schedulerTlsSchema, secretName, tlsField } from "./certificates";
 import { packageFile, releaseArchive, releaseImage } from "./distribution";
 import {
     absolutePath,
@@ -98,7 +98,10 @@ const schedulerFields = (
             `Let ${title} write whole definitions to the journal, with their secrets. Default: false; a site that was deployed that way keeps true.`,
         ),
     port: tcpPort(`of ${title}`, defaults.port),
-    tls: tlsSchema.optional(),
+    tls: tlsField(
+        schedulerTlsSchema,
+        "Serve HTTPS on `port`, and no HTTP. `false`: serve HTTP. Default: on, unless the servers are `existing`.",
+    ),
     libprocessPort: tcpPort("to which the leading master and the agents connect back", defaults.libprocessPort),
     settings: z
         .record(z.string(), z.union([z.string(), z.number(), z.boolean()]))

@@ -1,5 +1,6 @@
 /** `zookeeper`: the ensemble in which Mesos elects its leader. */
 import * as z from "zod";
+import { tlsField } from "./certificates";
 import { releaseArchive } from "./distribution";
 import { setupSteps } from "./setup";
 import { absolutePath, booleanField, integerField, nonEmptyText, rolloutFields, sizeMiB, tcpPort } from "./values";
@@ -18,9 +19,10 @@ const existingSchema = z.strictObject({
     ),
 });
 
-const tlsSchema = z.strictObject({
+export const ensembleTlsSchema = z.strictObject({
     mode: z
         .enum(["accepted", "offered", "required"])
+        .default("required")
         .describe(
             "`accepted`: members accept TLS and plain text, and use plain text. `offered`: they accept both, and use TLS. `required`: they refuse plain text. A running ensemble can only move one step in each `up`, from no TLS through all three modes, or back. A new one can start with any of them.",
         ),
@@ -52,11 +54,10 @@ export const zookeeperSchema = z
         clientPort: tcpPort("for clients", 2181),
         peerPort: tcpPort("on which the leader accepts its followers", 2888),
         electionPort: tcpPort("for the election of the leader", 3888),
-        tls: tlsSchema
-            .optional()
-            .describe(
-                "TLS between the members, on `peerPort` and `electionPort`. The site's own authority signs a certificate for each member (see `certificates`). Needs ZooKeeper 3.5.5 or newer. `clientPort` stays plain text, because the ZooKeeper client in Mesos does not support TLS. Default: plain text.",
-            ),
+        tls: tlsField(
+            ensembleTlsSchema,
+            "TLS between the members, on `peerPort` and `electionPort`. The site's own authority signs a certificate for each member (see `certificates`). Needs ZooKeeper 3.5.5 or newer. `clientPort` stays plain text, because the ZooKeeper client in Mesos does not support TLS. `false`: plain text. Default: on, unless the ensemble is `existing`.",
+        ),
         adminPort: z
             .int()
             .min(1)

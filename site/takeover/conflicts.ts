@@ -122,7 +122,8 @@ export function findConflicts(server: RunningServer, service: TakeoverService, f
     if (server.supervisor !== undefined)
         conflicts.push(`${server.supervisor} would start it again: stop it there first`);
     if (server.hasTls) conflicts.push("it uses TLS with certificates of another authority: turn TLS off first");
-    else if (service.tlsMode !== undefined) conflicts.push("it does not use TLS: turn TLS on after the takeover");
+    else if (service.tlsMode !== undefined)
+        conflicts.push("it does not use TLS: write `tls: false`, and turn TLS on after the takeover");
     switch (service.kind) {
         case "zookeeper":
             return [...conflicts, ...compareZooKeeper(server, files)];

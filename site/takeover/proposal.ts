@@ -116,6 +116,7 @@ function proposeZooKeeper(members: readonly Member[], master: RunningServer): Se
         tickTimeMs: toNumber(flags["tickTime"]),
         initLimit: toNumber(flags["initLimit"]),
         syncLimit: toNumber(flags["syncLimit"]),
+        tls: false,
         packages: [],
         classPath,
     };
@@ -210,6 +211,7 @@ export function proposeSite(surveyed: readonly SurveyedHost[]): Proposal {
             port: unless(portOf(master.server), 5050),
             zkPath: unless(zkPath, "/mesos"),
             zkUser: unless(master.server.loginUser ?? undefined, "mesos"),
+            tls: false,
         },
         pools: proposePools(agents),
     };

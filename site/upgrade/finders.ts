@@ -4,6 +4,7 @@ import { findMesosDefaults } from "./mesos";
 import { findAutoInitialize } from "./registry";
 import { findServerDefaults } from "./servers";
 import { findSharedUsers } from "./taskUsers";
+import { findTls } from "./tls";
 
 export const finders: readonly Finder[] = [
     // One for each file of this folder.
@@ -11,4 +12,5 @@ export const finders: readonly Finder[] = [
     findServerDefaults,
     findAutoInitialize,
     findSharedUsers,
+    findTls,
 ];

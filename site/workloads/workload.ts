@@ -69,7 +69,7 @@ export interface Workload extends WorkloadFields {
     /** Fills in what follows from it elsewhere in the site, such as the rights of principals. It precedes the checks. */
     readonly complete?: (site: SiteConfig, declared: SiteDeclaration) => SiteConfig;
     /** Fills in what the state must remember, such as users. It follows the checks, and must not add faults. */
-    readonly choose?: (site: SiteConfig, choices: Choices, warnings: Issue[]) => SiteConfig;
+    readonly choose?: (site: SiteConfig, choices: Choices) => SiteConfig;
     /** Its fields whose defaults differ from what is deployed. */
     readonly findChangedDefaults?: Finder;
     /** Those of its services in a state, if the site may choose them. */

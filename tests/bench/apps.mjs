@@ -43,6 +43,7 @@ function siteText() {
         package: { name: "marathon-stand-in" },
         program: "/usr/bin/marathon-stand-in",
         port: PORT,
+        tls: false,
     };
     return stringify({ config });
 }

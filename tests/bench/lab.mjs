@@ -53,7 +53,8 @@ export const stackText = (syncLimit) => {
     const text = localizeText(readFileSync(join(projectDir, "lab", "Pulumi.lab.yaml"), "utf8"), settings);
     const changed = text.replace(/^( +)heapMiB: .*$/m, `$&\n$1syncLimit: ${syncLimit}`);
     if (changed === text) throw new Error("lab/Pulumi.lab.yaml has no heapMiB to put syncLimit beside");
-    return changed;
+    // The shell scripts that deployments are compared with make no certificates. The part `tls` measures what those cost.
+    return changed.replace(/^( +)(zookeeper|masters):$/gm, "$&\n$1  tls: false");
 };
 
 function planOf(text, dir) {

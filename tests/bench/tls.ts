@@ -1,24 +1,23 @@
-/** What TLS costs: the everyday commands on two labs of this commit, one of which requires it. */
+/** What TLS costs: the everyday commands on two labs of this commit, one of which turns it off. */
 import { compareLabs, Lab, tabulate } from "./dailyLab";
 import { type PartResult, projectDir, ratio } from "./lib.mjs";
 
 /** A running site gets there in steps. */
 const STEPS = [
     {
-        "zookeeper.tls": { mode: "accepted" },
+        "zookeeper.tls": { mode: "offered" },
         "masters.tls": { mode: "offered" },
-        "marathon.tls": { issuer: "site" },
-        "metronome.tls": { issuer: "site" },
-        certificates: { authority: { protect: false } },
+        "marathon.tls": false,
+        "metronome.tls": false,
     },
-    { "zookeeper.tls": { mode: "offered" }, "masters.tls": { mode: "required" } },
-    { "zookeeper.tls": { mode: "required" } },
+    { "zookeeper.tls": { mode: "accepted" }, "masters.tls": false },
+    { "zookeeper.tls": false },
 ];
 
 export async function measurePart(): Promise<PartResult> {
-    const secure = new Lab(projectDir, 1);
-    const results = await compareLabs(secure, new Lab(projectDir, 2), async () => {
-        for (const fields of STEPS) await secure.change(fields);
+    const plain = new Lab(projectDir, 2);
+    const results = await compareLabs(new Lab(projectDir, 1), plain, async () => {
+        for (const fields of STEPS) await plain.change(fields);
     });
     return {
         goals: results.map(({ title, now, before }) => ({

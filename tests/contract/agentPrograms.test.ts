@@ -15,7 +15,7 @@ function planAgent(changes: Tree) {
 
 const choices: Record<string, unknown[]> = {
     "distribution flavour": ["apache", "clusterd"],
-    "masters tls": [undefined, { mode: "offered" }, { mode: "required" }],
+    "masters tls": [false, { mode: "offered" }, { mode: "required" }],
     "pools work containerizers": [["mesos"], ["docker"], ["mesos", "docker"]],
 };
 const agents = Object.entries(choices)

@@ -52,7 +52,8 @@ function siteWith(edits: readonly Edit[]): Tree {
             w1: { kind: "bareMetal", address: AGENT_ADDRESS },
         },
         zookeeper: { existing: { servers: [ZOOKEEPER], authenticated: false } },
-        masters: { members: ["m1"] },
+        // With TLS, the agent would need a socket from systemd.
+        masters: { members: ["m1"], tls: false },
         pools: { work: hasCgroups ? pool : { ...pool, launcher: "posix", isolation: ["posix/cpu", "posix/mem"] } },
     });
     // ZooKeeper remembers the masters of earlier runs.

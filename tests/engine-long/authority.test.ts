@@ -16,8 +16,9 @@ beforeAll(() => {
     stack = new Stack({
         ...siteOf("lab/Pulumi.lab.yaml"),
         frameworks: { marathon: { roles: ["services"] } },
-        marathon: { members: ["bm[1-2]"], tls: { issuer: "site" }, package: { name: "marathon" } },
+        marathon: { members: ["bm[1-2]"], package: { name: "marathon" } },
         discovery: { hosts: ["bm3"] },
+        certificates: { authority: { protect: true } },
     });
     up();
 });
@@ -52,7 +53,7 @@ test("a certificate whose key may be known to others is replaced when it is name
     expect(left).toHaveLength(2);
 });
 
-test("the authority is kept until the stack file lets it go", () => {
+test("a protected authority is kept until the stack file lets it go", () => {
     const { ok, text } = stack.pulumi("destroy", "-s", "test", "--yes", "--skip-preview");
     expect(ok).toBe(false);
     expect(text).toMatch(/authority[^]*protect/);

@@ -9,7 +9,6 @@ const WAITS = "the renewal of the certificate authority waits for bm6, which mis
 const siteWith = (generation: number, offline: string[] = []) => ({
     ...lab,
     hosts: { ...hosts, "bm[4-6]": { ...hosts["bm[4-6]"], offline } },
-    masters: { ...(lab["masters"] as object), tls: { mode: "required" } },
     pools: { ...pools, relval: { ...pools["relval"], healthTimeoutSec: 1 } },
     certificates: { authority: { generation, overlapHours: 0 } },
 });

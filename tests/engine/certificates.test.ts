@@ -2,6 +2,8 @@
 import { LAB, Stack } from "./stack";
 
 const stack = Stack.deployedLab();
+/** Six hosts with Mesos, three with ZooKeeper and two with Marathon. */
+const SERVERS = 11;
 let keys: string[];
 
 /** The middle of each private key in the state: its first letters are the same in all. */
@@ -14,8 +16,9 @@ const findKeys = (text: string): string[] => keys.filter((key) => text.includes(
 beforeAll(() => {
     stack.declare({
         ...LAB,
-        marathon: { members: ["bm[1-2]"], tls: { issuer: "site" }, package: { name: "marathon" } },
+        marathon: { members: ["bm[1-2]"], package: { name: "marathon" } },
         discovery: { hosts: ["bm3"] },
+        certificates: { days: 90 },
     });
     stack.deploy();
     stack.done();
@@ -24,7 +27,7 @@ beforeAll(() => {
 afterAll(() => stack.remove());
 
 test("private keys are secrets in the state, and the authority's certificate is an output", () => {
-    expect(keys.map((key) => key.length > 20)).toEqual([true, true, true]);
+    expect(keys.map((key) => key.length > 20)).toEqual(Array(1 + SERVERS).fill(true));
     expect(findKeys(stack.readState())).toEqual([]);
     expect(stack.readState()).toMatch(/"authorities": ?"-----BEGIN CERTIFICATE-----/);
 });
@@ -34,15 +37,17 @@ test("after two thirds of a certificate's life, the preview says why the servers
     const { text } = stack.preview();
     expect(text).toContain("a new key and certificate: 28 days are left of a lifetime of 90 days");
     for (const host of ["bm1", "bm2"])
-        expect(text).toContain(
-            `${host}: restarts marathon.service, tasks keep running (/etc/marathon/tls-certificate.pem, /etc/marathon/tls-key.pem)`,
-        );
-    expect(text).toContain("4 to update");
+        expect(text).toContain(`${host}: restarts marathon.service, tasks keep running (/etc/marathon/`);
+    // Each certificate, and as many services.
+    expect(text).toContain(`${2 * SERVERS} to update`);
     expect(findKeys(text)).toEqual([]);
     expect(stack.done()).toEqual([]);
 
     stack.deploy("--refresh");
-    expect(stack.done()).toEqual(["converge marathon bm1", "converge marathon bm2"]);
+    expect(stack.done().filter((step) => step.includes("marathon"))).toEqual([
+        "converge marathon bm1",
+        "converge marathon bm2",
+    ]);
     expect(findKeys(stack.readState())).toEqual([]);
     expect(findKeys(readKeys().join())).toEqual([keys[0]]);
 });

@@ -20,7 +20,7 @@ export interface Declaration {
     /** Each has a generated secret. */
     readonly principals: readonly string[];
     readonly confirm?: string;
-    /** That of the certificate authority. @default - no TLS */
+    /** That of the certificate authority. @default - the site sets nothing about certificates */
     readonly generation?: number;
     /** `gcDiskHeadroom` of a further pool, large enough to be updated in bulk. @default - there is no such pool */
     readonly fleetFlag?: number;
@@ -71,8 +71,8 @@ export class TeamSite {
                 [FLEET]: fleetFlag && { kind: "bareMetal", address: `198.51.100.[1-${LARGE_SITE_HOSTS}]` },
             },
             zookeeper: { members: { m2: 1 } },
-            masters: { members: ["m2"], tls: generation && { mode: "required" } },
-            certificates: generation && { authority: { generation, overlapHours: 0 } },
+            masters: { members: ["m2"] },
+            certificates: generation && { days: 90, authority: { generation, overlapHours: 0 } },
             pools: {
                 work: { hosts: agents, attributes: { rack }, resources },
                 fleet: fleetFlag && { hosts: [FLEET], resources, maxUnavailable: 20, gcDiskHeadroom: fleetFlag },

@@ -308,7 +308,7 @@ const server = new ProviderServer({
     version: "0.0.0",
     types: {
         HostConfig: hostConfigType(dependencies, readStatus),
-        Certificate: certificateType(clock),
+        Certificate: certificateType(() => Promise.resolve("192.0.2.1"), clock),
         CertificateAuthority: certificateAuthorityType(clock),
         GeneratedSecret: generatedSecretType(clients.ssh),
         Lookup: lookupType(openstack),

@@ -13,7 +13,7 @@ beforeAll(async () => {
                 : read(path, ...more)) as typeof fs.readFileSync);
     all = await register({
         ...siteOf("lab/Pulumi.lab.yaml"),
-        marathon: { members: ["bm[1-2]"], tls: { issuer: "site" }, groups: { "/g": {} } },
+        marathon: { members: ["bm[1-2]"], groups: { "/g": {} } },
         discovery: { hosts: ["bm3"] },
         certificates: { days: 30 },
     });
@@ -25,14 +25,16 @@ const hostConfig = (name: string): Registered["inputs"] => {
     if (found === undefined) throw new Error(`there is no HostConfig ${name}`);
     return found.inputs;
 };
-test("creates one protected authority and a certificate for each server, under names that must not change", () => {
+test("creates one authority and a certificate for each server, under names that must not change", () => {
     const made = all.filter(({ type }) => /Certificate/.test(type));
     expect(
         made.map(({ type, name, options }) => `${type} ${name}${options.protect ? " protected" : ""}`).sort(),
     ).toEqual([
         "mesos:index:Certificate marathon-bm1",
         "mesos:index:Certificate marathon-bm2",
-        "mesos:index:CertificateAuthority authority protected",
+        ...[1, 2, 3, 4, 5, 6].map((number) => `mesos:index:Certificate mesos-bm${number}`),
+        ...[1, 2, 3].map((number) => `mesos:index:Certificate zookeeper-bm${number}`),
+        "mesos:index:CertificateAuthority authority",
         "pulumi-mesos:shared:SiteCertificates certificates",
     ]);
     const certificate = made.find(({ name }) => name === "marathon-bm2");

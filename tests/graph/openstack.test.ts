@@ -52,7 +52,8 @@ function hybrid(changes: Record<string, unknown> = {}): Record<string, unknown> 
 }
 
 const of = (all: readonly Registered[], type: string) => all.filter((one) => one.type === type);
-const named = (all: readonly Registered[], name: string) => all.find((one) => one.name === name);
+const named = (all: readonly Registered[], name: string) =>
+    all.find((one) => one.name === name && one.type !== "mesos:index:Certificate");
 
 let all: Registered[];
 beforeAll(async () => {

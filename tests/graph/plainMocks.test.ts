@@ -41,7 +41,7 @@ test("a site on its own network and provider registers everything, and its hosts
     );
     await pulumi.runtime.disconnect();
 
-    expect(outputs).toEqual(["10.0.0.5", "shop:node-instance_id", "shop:node-port_id", ["http://10.0.0.5:8080"]]);
+    expect(outputs).toEqual(["10.0.0.5", "shop:node-instance_id", "shop:node-port_id", ["https://10.0.0.5:8080"]]);
     expect(seen.get("shop:agent-node")?.inputs).toMatchObject({ service: { pool: "work" } });
     expect(seen.get("shop:project-main")?.inputs).toMatchObject({ cloud: { cloud: "two" } });
     const inCloud = [...seen.values()].filter(({ type }) => type.startsWith("openstack:"));

@@ -24,7 +24,7 @@ beforeAll(async () => (all = await register(site, { "pulumi-mesos:token": "hunte
 
 const isCommand = ({ type }: Registered): boolean => type === "command:local:Command";
 const find = (name: string): Registered => {
-    const found = all.find((one) => one.name === name);
+    const found = all.find((one) => one.name === name && one.type !== "mesos:index:Certificate");
     if (found === undefined) throw new Error(`there is no ${name}`);
     return found;
 };

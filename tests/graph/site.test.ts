@@ -37,6 +37,7 @@ describe("the lab's site", () => {
             "pulumi-mesos:mesos:AgentPool build",
             "pulumi-mesos:mesos:AgentPool relval",
             "pulumi-mesos:mesos:MesosMasters masters",
+            "pulumi-mesos:shared:SiteCertificates certificates",
             "pulumi-mesos:shared:SiteSecrets secrets",
             "pulumi-mesos:zookeeper:ZooKeeperEnsemble zookeeper",
         ]);
@@ -124,7 +125,7 @@ describe("release builds", () => {
 
     test("have one component with the store, the jobs and their schedules", () => {
         const own = all.filter(
-            ({ type, name }) => /builds/.test(name) && !/HostConfig|GeneratedSecret|Quota/.test(type),
+            ({ type, name }) => /builds/.test(name) && !/HostConfig|GeneratedSecret|Certificate|Quota/.test(type),
         );
         expect(own.map(({ type, name }) => `${type} ${name}`).sort()).toEqual([
             "mesos:index:MarathonApp builds/store",

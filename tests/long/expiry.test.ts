@@ -1,34 +1,18 @@
-/** Nobody has run `up` for too long, on a site that requires TLS in ZooKeeper and in Mesos. */
+/** Nobody has run `up` for too long, on a site that asks for short-lived certificates. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { agentIds, trustMesos, zookeeperMode } from "../e2e/support/endpoints";
+import { agentIds, zookeeperMode } from "../e2e/support/endpoints";
 import { AGENTS, on, QUORUM } from "../e2e/support/hosts";
 import { copyDir } from "../e2e/support/places";
 import { healthy } from "../e2e/support/site";
-import { declare, forgetOutputs, outputs, up, upWith } from "../e2e/support/stack";
+import { declare, up, upWith } from "../e2e/support/stack";
 import { eventually } from "../e2e/support/steps";
 
 /** Long enough for the rollout that installs the certificates. */
 const LIFE_SEC = 300;
 jest.setTimeout(1_800_000);
 
-function declareTls(mode: "accepted" | "offered" | "required", days = 90): void {
-    declare((site) => {
-        site["certificates"] = { days, authority: { protect: false } };
-        site.zookeeper["tls"] = { mode };
-        if (mode !== "accepted") site.masters["tls"] = { mode };
-    });
-}
-
-async function passThrough(...modes: ("accepted" | "offered")[]): Promise<void> {
-    for (const mode of modes) {
-        declareTls(mode);
-        await up();
-    }
-}
-
 test("one up brings three masters and their ensemble back after all certificates have expired", async () => {
-    await passThrough("accepted", "offered");
     // The plugin issues certificates for a day, and believes that it is yesterday.
     const clock = join(copyDir(), "yesterday.cjs");
     const shiftMs = (86_400 - LIFE_SEC) * 1000;
@@ -36,10 +20,8 @@ test("one up brings three masters and their ensemble back after all certificates
         clock,
         `const { now } = Date; if (/plugin\\.js$/.test(process.argv[1])) Date.now = () => now() - ${shiftMs};`,
     );
-    declareTls("required", 1);
+    declare((site) => (site["certificates"] = { days: 1 }));
     await upWith({ env: { NODE_OPTIONS: `--require=${clock}` } });
-    forgetOutputs();
-    trustMesos((await outputs()).authorities);
     await healthy();
     const ids = await agentIds();
 

@@ -4,6 +4,7 @@ import type { SiteStatus } from "../../operations/observe/status/model";
 import type { TaskList } from "../../operations/observe/tasks/taskList";
 import { AGENTS, lab, on, powerOn, QUORUM } from "../e2e/support/hosts";
 import { healthy } from "../e2e/support/site";
+import { siteFetch } from "../e2e/support/siteFetch";
 import { preview, up } from "../e2e/support/stack";
 import { eventually } from "../e2e/support/steps";
 import { listRunning, mustVerb, startVerb, tryVerb } from "../e2e/support/verbs";
@@ -314,7 +315,7 @@ test("the live page has tasks, output and reasons for whoever has its key", asyn
     try {
         expect(statSync(file).mode & 0o777).toBe(0o600);
         const keyUrl = readFileSync(file, "utf8").trim();
-        const read = async (address: string): Promise<string> => (await fetch(address)).text();
+        const read = async (address: string): Promise<string> => (await siteFetch(address)).text();
         expect(await read(url)).toContain("2 of 2 instances healthy");
         const link = /href="(logs\?[^"]+)"/.exec(await read(`${keyUrl}tasks?name=talker`))?.[1] ?? "";
         expect(await read(`${keyUrl}${link}`)).toContain("grüß");

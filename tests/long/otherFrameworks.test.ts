@@ -1,7 +1,7 @@
 /** Real Spark, Airflow's client and a subscription like Jenkins', set up as docs/frameworks.md says, beside a production. */
 import { randomUUID } from "node:crypto";
 import { jenkinsSubscription } from "../support/jenkinsSubscription";
-import { anotherMasterLeads, leadingMaster } from "../e2e/support/endpoints";
+import { anotherMasterLeads, ask, leadingMaster } from "../e2e/support/endpoints";
 import { addressOf, AGENTS, on, QUORUM } from "../e2e/support/hosts";
 import { addRecipes, AVMESOS, listBlocks, offerPackages, readProgram, startAs } from "../e2e/support/otherFrameworks";
 import { expectOnlyDeclaredPorts, listeningPorts } from "../e2e/support/ports";
@@ -131,8 +131,8 @@ test("a framework without a login gets in only with its role, as its user, and o
     expect(await subscribe(0, "ci")).toContain("403 the user root is not in");
     const elsewhere = { host: SUBMITTER, url: `http://${addressOf(JENKINS)}:505` };
     expect(await subscribe(JENKINS_UID, "ci", elsewhere)).toContain("403 the relay takes calls only from its own host");
-    const master = `http://${addressOf((await leadingMaster()) ?? QUORUM[0])}:5050`;
-    expect(await subscribe(JENKINS_UID, "ci", { url: master })).toMatch(/^401/);
+    const call = { method: "POST", body: { type: "SUBSCRIBE" } } as const;
+    expect((await ask((await leadingMaster()) ?? QUORUM[0], 5050, "/api/v1/scheduler", call)).status).toBe(401);
     expect(await on(JENKINS, "stat -c '%a %U' /etc/pulumi-mesos/mesos-relay-jenkins.json")).toBe("600 mesos-relay\n");
 });
 

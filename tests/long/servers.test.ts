@@ -8,6 +8,7 @@ import { DIARY, expectUninterrupted, Framework, tearDownFrameworks } from "../e2
 import { addressOf, AGENTS, lab, on, powerOn, PREFIX, QUORUM, tryOn } from "../e2e/support/hosts";
 import { interruptUp } from "../e2e/support/interrupt";
 import { FAILOVER_SEC, healthy } from "../e2e/support/site";
+import { siteFetch } from "../e2e/support/siteFetch";
 import { declare, destroy, failingUp, refusedPreview, type Site, up, upWith } from "../e2e/support/stack";
 import { eventually, pause } from "../e2e/support/steps";
 import { METRONOME_PORT } from "../e2e/support/work";
@@ -218,7 +219,7 @@ describe("a server of three is lost for good", () => {
     test("so is the host of the only Metronome, whose jobs stay", async () => {
         await lab("power-cut", METRONOME_HOST);
         await expectReplaced(METRONOME_HOST);
-        const answer = await fetch(`http://${addressOf(site.servers[2] ?? "")}:${METRONOME_PORT}/v1/jobs`);
+        const answer = await siteFetch(`https://${addressOf(site.servers[2] ?? "")}:${METRONOME_PORT}/v1/jobs`);
         expect(((await answer.json()) as { id: string }[]).map(({ id }) => id).sort()).toEqual([
             "e2e-always",
             "e2e-sometimes",

@@ -2,6 +2,7 @@
 import { realPackage } from "../../lab/schedulers";
 import { agentIds, openSession, operatorCall } from "../e2e/support/endpoints";
 import { addressOf, AGENTS, on, QUORUM } from "../e2e/support/hosts";
+import { trustVariables } from "../e2e/support/secure";
 import { healthy } from "../e2e/support/site";
 import { declare, exportState, outputs, preview, pulumi, up } from "../e2e/support/stack";
 import { eventually } from "../e2e/support/steps";
@@ -189,7 +190,8 @@ test("resources and a volume are reserved on a pool, outlive its agent, and are 
         name,
     ];
     const imported = await pulumi([...args, "--parent", `settings=${urnOf("OperatorSettings::settings")}`], {
-        PULUMI_MESOS_MASTERS: QUORUM.map((master) => `http://${addressOf(master)}:5050`).join(","),
+        ...(await trustVariables()),
+        PULUMI_MESOS_MASTERS: QUORUM.map((master) => `https://${addressOf(master)}:5050`).join(","),
         PULUMI_MESOS_MASTERS_CREDENTIALS: `${operator.principal}:${operator.secret}`,
     });
     expect(imported).toMatchObject({ code: 0 });

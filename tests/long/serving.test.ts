@@ -6,6 +6,7 @@ import { leadingMaster, operatorCall } from "../e2e/support/endpoints";
 import { addressOf, on, QUORUM } from "../e2e/support/hosts";
 import { load } from "../e2e/support/load";
 import { copyDir } from "../e2e/support/places";
+import { trustVariables } from "../e2e/support/secure";
 import { exportState, outputs, preview, pulumi, startUp, up } from "../e2e/support/stack";
 import { eventually, tell } from "../e2e/support/steps";
 import { gate, HTTP_PORT, targets, underLoad, web } from "../e2e/support/versions";
@@ -203,10 +204,11 @@ test("what runs already is imported: app, pod, job, schedule, quota; the next pr
     writeFileSync(file, JSON.stringify({ nameTable, resources: imports }));
     const { operator } = await outputs();
     const url = (hosts: readonly string[], port: number): string =>
-        hosts.map((host) => `http://${addressOf(host)}:${port}`).join(",");
+        hosts.map((host) => `https://${addressOf(host)}:${port}`).join(",");
     const { code, text } = await pulumi(
         ["import", "--yes", "--skip-preview", "--generate-code=false", "--protect=false", "-f", file],
         {
+            ...(await trustVariables()),
             PULUMI_MESOS_MARATHON: url(SERVERS, MARATHON_PORT),
             PULUMI_MESOS_MARATHON_CREDENTIALS: `marathon:${await marathonPassword()}`,
             PULUMI_MESOS_METRONOME: url([METRONOME_HOST], METRONOME_PORT),

@@ -3,13 +3,13 @@
  * text, step by step and under a steady load. No quorum is lost, and tasks restart only where the preview says so. The tests build on
  * each other.
  */
-import { agentIds, leadingMaster, trustMesos, zookeeperMode } from "../e2e/support/endpoints";
+import { agentIds, leadingMaster, zookeeperMode } from "../e2e/support/endpoints";
 import { History, Reader, type Readings } from "../e2e/support/history";
 import { addressOf, AGENTS, invocations, lab, on, PREFIX, QUORUM } from "../e2e/support/hosts";
 import { interruptUp } from "../e2e/support/interrupt";
-import { expectRolled, lastRequestedRestart } from "../e2e/support/rolled";
+import { expectRolled } from "../e2e/support/rolled";
 import { healthy } from "../e2e/support/site";
-import { failingUp, outputs, preview, refusedPreview, up } from "../e2e/support/stack";
+import { declare, failingUp, outputs, preview, refusedPreview, up } from "../e2e/support/stack";
 import { eventually, tell } from "../e2e/support/steps";
 import { expectEverydayVerbs } from "../e2e/support/verbs";
 import { balanced, balancersServe, underLoad, watched, writeWeb } from "../e2e/support/web";
@@ -48,10 +48,10 @@ function changeSite(changes: Partial<typeof declared>): void {
         Object.assign(site, {
             ...balanced,
             ...watched,
-            certificates: { days, authority: { protect: false, overlapHours: 0, generation } },
+            certificates: { days, authority: { overlapHours: 0, generation } },
         });
-        if (zookeeper !== undefined) site.zookeeper["tls"] = { mode: zookeeper };
-        if (mesos !== undefined) site.masters["tls"] = { mode: mesos };
+        site.zookeeper["tls"] = zookeeper !== undefined && { mode: zookeeper };
+        site.masters["tls"] = mesos !== undefined && { mode: mesos };
         if (hasFourth) {
             site.hosts[FOURTH] = { kind: "bareMetal", address: addressOf(FOURTH), zone: "zone-a" };
             site.zookeeper.members[FOURTH] = 4;
@@ -100,7 +100,7 @@ async function inPlace(work: () => Promise<unknown>): Promise<History> {
     const [ids, tasks] = [await agentIds(), await runningTasks()];
     const history = await observed(work);
     await trustNow();
-    await expectRolled(history, "mesos-master", lastRequestedRestart);
+    await expectRolled(history, "mesos-master");
     tell(`longest without a leading master: ${history.longestWithoutLeader("mesos-master")} ms`);
     await expectWorking();
     expect(await agentIds()).toEqual(ids);
@@ -115,7 +115,18 @@ async function changeCertificates(): Promise<void> {
     expect(await members()).toEqual(lives);
 }
 
-test("a skipped step is refused", async () => {
+test("a site in plain text is refused a skipped step", async () => {
+    // The lab starts with the defaults.
+    for (const [zookeeper, mesos] of [
+        [{ mode: "offered" }, { mode: "offered" }],
+        [{ mode: "accepted" }, false],
+    ]) {
+        declare((site) => {
+            site.zookeeper["tls"] = zookeeper;
+            site.masters["tls"] = mesos;
+        });
+        await up();
+    }
     changeSite({});
     await up();
     await marathonPassword();
@@ -160,7 +171,7 @@ test("both require TLS: agents are drained in turn, the app is at its full count
     const history = await observed(() => up());
     const ca = await trustNow();
     await expectRolled(history, "zookeeper");
-    await expectRolled(history, "mesos-master", lastRequestedRestart);
+    await expectRolled(history, "mesos-master");
     await expectWorking();
     expect(await agentIds()).toEqual(ids);
     expect(await spoken(ca)).toEqual(["TLS"]);
@@ -313,7 +324,6 @@ test("the last step leaves only plain text, and no keys", async () => {
     const ids = await agentIds();
     changeSite({ zookeeper: undefined, mesos: undefined });
     await expectRolled(await observed(() => up()), "zookeeper");
-    trustMesos(undefined);
     expect(await spoken(await trustNow())).toEqual(["plain"]);
     await expectWorking();
     expect(await agentIds()).toEqual(ids);

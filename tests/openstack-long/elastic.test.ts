@@ -11,6 +11,7 @@ import type { Status as CampaignStatus } from "../../workloads/campaigns/program
 import { Clients } from "../e2e/support/clients";
 import { copyDir } from "../e2e/support/places";
 import { defineApp } from "../e2e/support/redundantSite";
+import { siteFetch } from "../e2e/support/siteFetch";
 import { eventually, tell } from "../e2e/support/steps";
 import { type S3, startS3 } from "../support/s3";
 import {
@@ -88,7 +89,7 @@ const readLog = (): Promise<string> => on(AUTOSCALER, `journalctl -u ${UNIT} -o 
 async function callMarathon(method: string, path: string, body?: object): Promise<void> {
     const { urls, username = "", password = "" } = (await stack.outputs()).workloads.marathon;
     const headers = { "Content-Type": "application/json", Authorization: `Basic ${btoa(`${username}:${password}`)}` };
-    const answer = await fetch(`${urls[0] ?? ""}${path}`, { method, headers, body: JSON.stringify(body) });
+    const answer = await siteFetch(`${urls[0] ?? ""}${path}`, { method, headers, body: JSON.stringify(body) });
     expect({ ok: answer.ok, text: await answer.text() }).toMatchObject({ ok: true });
 }
 

@@ -52,7 +52,7 @@ async function on(host: keyof typeof LEFT, command: string): Promise<string> {
 async function agent(): Promise<string> {
     const { operator } = await inner.outputs();
     // The password goes by standard input: a process list shows arguments.
-    const ask = `curl -sf -K - http://${LEFT.head1}:5050/slaves <<'E'\nuser = "${operator.principal}:${operator.secret}"\nE\n`;
+    const ask = `curl -sfk -K - https://${LEFT.head1}:5050/slaves <<'E'\nuser = "${operator.principal}:${operator.secret}"\nE\n`;
     let answer = "";
     const findActive = async (): Promise<string | undefined> => {
         answer = await on("head1", ask).catch(String);

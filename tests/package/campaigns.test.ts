@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { TaskList } from "../../clients/batch/types";
 import { addressOf, on } from "../e2e/support/hosts";
 import { LAB } from "../e2e/support/places";
+import { siteFetch } from "../e2e/support/siteFetch";
 import { eventually } from "../e2e/support/steps";
 import { canMakeHosts, makeFolder, mesos, pack, PREFIX, run } from "./support/installed";
 
@@ -23,7 +24,9 @@ async function fetchResults(campaign: string, ...names: string[]): Promise<strin
     const { campaigns, campaignTokens } = JSON.parse(text) as Record<string, Record<string, string>>;
     const headers = { authorization: `Bearer ${campaignTokens?.[campaign] ?? ""}`, connection: "close" };
     return Promise.all(
-        names.map(async (name) => (await fetch(`${campaigns?.[campaign] ?? ""}results/${name}`, { headers })).text()),
+        names.map(async (name) =>
+            (await siteFetch(`${campaigns?.[campaign] ?? ""}results/${name}`, { headers })).text(),
+        ),
     );
 }
 

@@ -162,6 +162,6 @@ async function expectFirstWork(text: string): Promise<void> {
     test("the example programs build sites of their own", () => {
         expect(runExample("components")).toMatch(/^app +\/web +ok /m);
         expect(runExample("program")).toContain("unchanged");
-        expect(readFileSync(join(site, "lab-work/program/masters.txt"), "utf8")).toBe(`http://${NET}.19:5050\n`);
+        expect(readFileSync(join(site, "lab-work/program/masters.txt"), "utf8")).toBe(`https://${NET}.19:5050\n`);
     });
 });

@@ -191,7 +191,9 @@ function buildFrameworkOf(release: string): string {
         await site.up();
         expect(await site.run("status")).toMatch(/^healthy$/m);
         // Without TLS, agents use their older executor, which gives a worker less time. Docker's is like that either way.
-        site.edit({ "masters.tls": undefined });
+        site.edit({ "masters.tls": { mode: "offered" } });
+        await site.up();
+        site.edit({ "masters.tls": false });
         await site.up();
     });
 

@@ -112,7 +112,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
         ],
         secrets: buildSecrets(site),
         plainSecrets: [
-            ...(site.pages === undefined ? [{ what: "the build store's tokens", setting: "pages.tls" }] : []),
+            ...(site.pages?.tls === undefined ? [{ what: "the build store's tokens", setting: "pages.tls" }] : []),
             { what: "the key to the mirror's private sources", reason: "Git's own protocol has no TLS" },
         ],
         reservedUsers: reservedUsers(site),

@@ -21,6 +21,7 @@ import { checkCvmfsPaths } from "./prerequisites";
 import { type Resources, seedsOf, type Work } from "./program/settings";
 import { workFaults } from "./program/faults";
 import { listStages } from "./program/stages";
+import { checkEncryption } from "./encryption";
 import { checkOwnWorkers } from "./separation";
 
 /** The resources of each kind of task, by the path that declares them. */
@@ -160,6 +161,7 @@ export function checkCampaigns({ site }: CheckInput, report: Report): void {
         checkCampaign(campaign, site, report);
         checkOwnWorkers(site, campaign, report);
     }
+    checkEncryption(site, report);
     checkSeeds(site, report);
     checkFolders(site, report);
     checkImages(site, report);

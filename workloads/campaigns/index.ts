@@ -4,19 +4,19 @@ import type { WorkloadsPlan } from "../../site/plan/types";
 import type { Placement } from "../../site/ports";
 import { dropped } from "../../site/rehearsal/fieldClass";
 import type { SiteConfig } from "../../site/schema";
-import type { Needs, PlainSecret, WorkloadData } from "../../site/workloads/needs";
+import type { Needs, WorkloadData } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
 import { chainKeySecret } from "../builds/plan/logins";
 import { listCampaignAlerts } from "./alerts";
 import { checkCampaigns } from "./checks";
 import { checkDeployed, listDeployedPorts } from "./deployed";
+import { findChangedEncryption, listPlainSecrets } from "./encryption";
 import { checkMixedVersions } from "./mixedVersions";
 import { campaignUnit, NOT_SAVED } from "./paths";
 import {
     campaignDir,
     campaignProjectName,
     campaignTokenSecret,
-    chooseTls,
     type DeclaredCampaign,
     findPasswordSecret,
     findPort,
@@ -47,18 +47,6 @@ const describePort = (site: SiteConfig, campaign: DeclaredCampaign, field: keyof
     value: findPort(site, campaign, field),
     preferred: campaign.config[field] === undefined ? PREFERRED_PORTS[field] : undefined,
 });
-
-function listPlainSecrets(site: SiteConfig): PlainSecret[] {
-    const declared = listCampaigns(site);
-    const isPlain = (campaign: DeclaredCampaign): boolean =>
-        (campaign.config.credentials ?? []).length > 0 && chooseTls(site, campaign) === undefined;
-    return [
-        ...(declared.length > 0 && site.pages === undefined
-            ? [{ what: "the campaigns' tokens", setting: "pages.tls" }]
-            : []),
-        ...(declared.some(isPlain) ? [{ what: "the credentials of jobs", setting: "workloads.workQueue.tls" }] : []),
-    ];
-}
 
 function listNeeds(site: SiteConfig): Partial<Needs> {
     const protection = site.workloads.workQueue?.authentication === true ? "password" : "no login";
@@ -130,7 +118,7 @@ export const campaigns: Workload = {
     fields: campaignFields,
     folders: campaignFolders,
     choose: chooseWorkers,
-    findChangedDefaults: findSharedWorkers,
+    findChangedDefaults: (upgrade) => [...findSharedWorkers(upgrade), ...findChangedEncryption(upgrade)],
     listDeployedPorts,
     checkDeployed,
     rehearsal: { campaigns: dropped(), validations: dropped({}), productions: dropped({}) },

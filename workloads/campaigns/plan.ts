@@ -74,10 +74,13 @@ export const findPasswordSecret = (site: SiteConfig, campaign: DeclaredCampaign)
         ? `campaign-${campaignProjectName(campaign.kind, campaign.name)}-password`
         : undefined;
 
-/** Workers that somebody starts by hand need an option for TLS, so a campaign that may have some encrypts only when it is told to. */
+export const hasCredentials = ({ config }: DeclaredCampaign): boolean => (config.credentials ?? []).length > 0;
+
+/** Workers that somebody starts by hand need an option for TLS, so a campaign that may have some encrypts only if it must. */
 export function chooseTls(site: SiteConfig, campaign: DeclaredCampaign): Campaign["tls"] {
     const declared = site.workloads.workQueue?.tls;
     if (declared !== undefined) return declared ? "required" : undefined;
+    if (hasCredentials(campaign)) return "required";
     return site.masters.tls !== undefined && hasOwnWorkers(site, campaign) ? "wanted" : undefined;
 }
 

@@ -1,5 +1,4 @@
-/** Which campaigns are kept apart from other work, and which encrypt what they send to their workers. */
-import { type Issue, makeIssue } from "../../common/issue";
+/** Which campaigns are kept apart from other work. */
 import type { Report } from "../../site/checks/report";
 import type { Choices } from "../../site/deployed/choices";
 import { formatPath } from "../../site/fieldPath";
@@ -7,7 +6,7 @@ import type { SiteConfig } from "../../site/schema";
 import type { ChangedDefault, Upgrade } from "../../site/upgrade/changedDefault";
 import { chooseUsers } from "../workQueue/ownWorkers";
 import { listDeployed } from "./deployed";
-import { campaignProjectName, chooseTls, type DeclaredCampaign, hasOwnWorkers, listCampaigns } from "./plan";
+import { campaignProjectName, type DeclaredCampaign, hasOwnWorkers, listCampaigns } from "./plan";
 
 const FIELD = "ownWorkers";
 const GUIDE = "docs/campaigns.md#who-can-work-for-a-campaign";
@@ -16,40 +15,10 @@ const RISK = "whoever has the site's password of Work Queue, as each job has, ca
 const pathOf = ({ kind, name }: DeclaredCampaign): string => formatPath(["workloads", kind, name, FIELD]);
 const projectOf = ({ kind, name }: DeclaredCampaign): string => campaignProjectName(kind, name);
 
-/** What may keep a campaign's credentials in plain text, although the site uses TLS. */
-function listPlainText(site: SiteConfig): Issue[] {
-    const { workQueue } = site.workloads;
-    if (workQueue === undefined || workQueue.tls !== undefined || site.masters.tls === undefined) return [];
-    const campaigns = listCampaigns(site);
-    const shared = campaigns.filter((campaign) => chooseTls(site, campaign) === undefined);
-    const warn = (message: string, fix: string): Issue =>
-        makeIssue("CAMPAIGN_PLAIN_TEXT", "workloads.workQueue.tls", message, {
-            fix: `${fix}; or write \`tls: false\` to accept it`,
-        });
-    const warnings: Issue[] = [];
-    if (shared.length > 0)
-        warnings.push(
-            warn(
-                `the tasks and credentials of ${shared.map(projectOf).join(", ")} travel in plain text, because workers that you start by hand may lack --ssl`,
-                "give those workers --ssl, and write `tls: true`",
-            ),
-        );
-    if (shared.length < campaigns.length && workQueue.cctools === undefined)
-        warnings.push(
-            warn(
-                "Debian 12's CCTools cannot encrypt, so campaigns on such hosts send their tasks and credentials in plain text",
-                "name CCTools 7.4 or later in workloads.workQueue.cctools; if the hosts' packages are that new, write `tls: true`",
-            ),
-        );
-    return warnings;
-}
-
 /** Gives each campaign its user. */
-export function chooseWorkers(site: SiteConfig, choices: Choices, warnings: Issue[]): SiteConfig {
+export function chooseWorkers(site: SiteConfig, choices: Choices): SiteConfig {
     const projects = listCampaigns(site).map(projectOf);
-    if (projects.length === 0) return site;
-    warnings.push(...listPlainText(site));
-    return { ...site, chosenUsers: chooseUsers(projects, choices) };
+    return projects.length === 0 ? site : { ...site, chosenUsers: chooseUsers(projects, choices) };
 }
 
 /** Campaigns that are deployed with the site's workers. */

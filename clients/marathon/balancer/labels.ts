@@ -216,3 +216,22 @@ export function readBalancerLabels(
     });
     return { ports, findings };
 }
+
+/** The ports that would ask for a password by HTTP although the load balancers have TLS, unless a label accepts that. */
+export function findPlainLogins(
+    app: LabelledApp,
+    balancer: BalancerFacts,
+): Pick<LabelFinding, "label" | "message" | "allowed" | "fix">[] {
+    if (balancer.certificates.length === 0) return [];
+    return readBalancerLabels(app, balancer).ports.flatMap(({ index, login, tls, hosts }) => {
+        const redirect = portLabel(index, "REDIRECT_TO_HTTPS");
+        const hasHostNames = hosts.length > 0;
+        if (login === undefined || redirect in app.labels || (tls !== undefined && !hasHostNames)) return [];
+        const safe = hasHostNames ? `${redirect}: "true"` : `${portLabel(index, "SSL_CERT")}: /etc/ssl/cert.pem`;
+        return {
+            label: portLabel(index, "AUTH"),
+            message: "clients would send the password in plain text",
+            fix: `add ${safe}, or accept that with ${redirect}: "false"`,
+        };
+    });
+}

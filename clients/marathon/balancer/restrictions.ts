@@ -41,7 +41,7 @@ const CRYPT_HASHES = [
 ];
 /** Where marathon-lb keeps the certificate that it was started with. */
 const DEFAULT_CERTIFICATE = "/etc/ssl/cert.pem";
-const ADD_TLS = "declare loadBalancer.tls, or remove the label";
+const ADD_TLS = "remove `loadBalancer.tls: false`, or the label";
 
 function readLogin(reader: LabelReader, { isHttp }: Circumstances): Login | undefined {
     const text = reader.text("AUTH");

@@ -3,7 +3,12 @@
  * versions have accepted it.
  */
 import type { Labels } from "../../../clients/marathon/balancer/labelReader";
-import { type BalancedPort, portLabel, readBalancerLabels } from "../../../clients/marathon/balancer/labels";
+import {
+    type BalancedPort,
+    findPlainLogins,
+    portLabel,
+    readBalancerLabels,
+} from "../../../clients/marathon/balancer/labels";
 import { readLabelledApp } from "../../../clients/marathon/balancer/ports";
 import { editDistance } from "../../../common/nearest";
 import { type BalancerTlsPlan, hasCertificateFor, listCertificateNames, planBalancerTls } from "../../plan/balancerTls";
@@ -74,6 +79,8 @@ export function checkBalancerLabels({ site, items, jobs }: DeclaredWork, report:
             const code = effect === "refused" ? "PORT_NOT_SERVED" : "LABEL_IGNORED";
             report.warn(code, `${source}/labels/${label}`, message, details);
         }
+        for (const { label, message, fix } of findPlainLogins(app, balancer))
+            report.warn("LOGIN_PLAIN_TEXT", `${source}/labels/${label}`, message, { fix });
         if (tls !== undefined) for (const port of ports) checkCertified(port, tls, source, report);
     }
 }

@@ -50,7 +50,6 @@ export function addAnalysis(site: Site, names: readonly string[] = ["alice", "bo
             port: 8180,
         },
         loadBalancer: { hosts: [BALANCER_HOST], idleTimeoutSec: BALANCER_IDLE_SEC },
-        certificates: { authority: { protect: false } },
         weights: { "analysis/bob": 2 },
         workloads: {
             analysis: {

@@ -9,6 +9,7 @@ import type { StoreStatus } from "../../../workloads/builds/program/store";
 import { addressOf, AGENTS, on, QUORUM } from "./hosts";
 import { copyDir } from "./places";
 import { type Result, run } from "./processes";
+import { siteFetch } from "./siteFetch";
 import type { Site } from "./stack";
 import { eventually } from "./steps";
 
@@ -102,7 +103,7 @@ export function addBuilds(site: Site): void {
 }
 
 async function ask(url: string, method = "GET"): Promise<{ status: number; text: string }> {
-    const answer = await fetch(url, { method, signal: AbortSignal.timeout(10_000) });
+    const answer = await siteFetch(url, { method, signal: AbortSignal.timeout(10_000) });
     return { status: answer.status, text: await answer.text() };
 }
 

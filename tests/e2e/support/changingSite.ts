@@ -2,6 +2,7 @@
 import { leaderBy, openSession, zookeeperMode } from "./endpoints";
 import { addressOf, AGENTS, HOSTS, lab, on, PREFIX, QUORUM } from "./hosts";
 import { healthy } from "./site";
+import { siteFetch } from "./siteFetch";
 import { pulumi, type Site, up } from "./stack";
 import { eventually, pause } from "./steps";
 import { declareServices, MARATHON_PORT, marathonPassword, removeDefinition, write } from "./work";
@@ -123,8 +124,8 @@ export class ChangingSite {
         const login = Buffer.from(`marathon:${await marathonPassword()}`).toString("base64");
         const headers = { Accept: "application/json", Authorization: `Basic ${login}` };
         const ask = async (): Promise<{ id: string; state: string }[] | undefined> => {
-            const url = `http://${addressOf(QUORUM[0])}:${MARATHON_PORT}/v2/tasks`;
-            const answer = await fetch(url, { headers, signal: AbortSignal.timeout(5000) });
+            const url = `https://${addressOf(QUORUM[0])}:${MARATHON_PORT}/v2/tasks`;
+            const answer = await siteFetch(url, { headers, signal: AbortSignal.timeout(5000) });
             return ((await answer.json()) as { tasks?: { id: string; state: string }[] }).tasks;
         };
         const tasks = await eventually("Marathon answers", () => ask().catch(() => undefined), { timeoutSec: 120 });

@@ -1,10 +1,9 @@
 /** The site's own endpoints. Every question has a time limit: a dead host answers nothing at all. */
 import { createHmac } from "node:crypto";
-import { request as plainRequest } from "node:http";
-import { request as tlsRequest } from "node:https";
 import { connect } from "node:net";
 import { ZooKeeperSession } from "../../../clients/zookeeper/session";
 import { addressOf, QUORUM } from "./hosts";
+import { type SiteRequest, siteFetch } from "./siteFetch";
 import { outputs } from "./stack";
 import { eventually } from "./steps";
 
@@ -49,22 +48,11 @@ export interface Answer {
     readonly location: string;
 }
 
-export interface Question {
+export interface Question extends Pick<SiteRequest, "ca"> {
     readonly method?: "GET" | "POST";
     readonly auth?: string;
     readonly body?: unknown;
     readonly timeoutMs?: number;
-    /** Certificates of those who may have signed the server's: it is spoken to by TLS. @default - plain text */
-    readonly ca?: string;
-}
-
-/** Masters and agents. */
-const mesosPorts: readonly number[] = [5050, 5051];
-let authorities: string | undefined;
-
-/** From now on masters and agents are spoken to by TLS where they speak it. @param ca undefined: no more */
-export function trustMesos(ca: string | undefined): void {
-    authorities = ca;
 }
 
 /** @returns `NAME:PASSWORD` of the operator at a host's agent, as docs/security.md describes it */
@@ -75,58 +63,19 @@ export const operatorAuthAt = (host: string, password: string): string =>
 
 /** One HTTP request to a port of a host; it never throws. */
 export async function ask(host: string, port: number, path: string, question: Question = {}): Promise<Answer> {
-    if (authorities === undefined || !mesosPorts.includes(port)) return askBy(host, port, path, question);
-    const answer = await askBy(host, port, path, { ...question, ca: authorities });
-    return answer.status === 0 ? askBy(host, port, path, question) : answer;
-}
-
-/** The same, in the one way that is asked for. */
-export function askBy(host: string, port: number, path: string, question: Question = {}): Promise<Answer> {
-    const { method = "GET", auth, body, timeoutMs = 3000, ca } = question;
-    const request = ca === undefined ? plainRequest : tlsRequest;
-    return new Promise((resolve) => {
-        const nothing = { status: 0, body: "", location: "" };
-        const text = body === undefined ? undefined : JSON.stringify(body);
-        const headers = {
-            Accept: "application/json",
-            ...(text !== undefined && {
-                "Content-Type": "application/json",
-                "Content-Length": Buffer.byteLength(text),
-            }),
-        };
-        const call = request({
-            host: addressOf(host),
-            port,
-            path,
-            method,
-            headers,
-            agent: false,
-            ...(ca !== undefined && { ca }),
-            ...(auth && { auth }),
-        });
-        const timer = setTimeout(() => {
-            call.destroy();
-            resolve(nothing);
-        }, timeoutMs);
-        call.on("error", () => {
-            clearTimeout(timer);
-            resolve(nothing);
-        });
-        call.on("response", (response) => {
-            let answer = "";
-            response.setEncoding("utf8").on("data", (data: string) => (answer += data));
-            response.on("error", () => undefined);
-            response.on("end", () => {
-                clearTimeout(timer);
-                resolve({
-                    status: response.statusCode ?? 0,
-                    body: answer,
-                    location: response.headers.location ?? "",
-                });
-            });
-        });
-        call.end(text);
-    });
+    const { method, auth, body, timeoutMs = 3000, ca } = question;
+    const headers = {
+        Accept: "application/json",
+        ...(body !== undefined && { "Content-Type": "application/json" }),
+        ...(auth && { Authorization: `Basic ${Buffer.from(auth).toString("base64")}` }),
+    };
+    const request = { method, headers, body: JSON.stringify(body), signal: AbortSignal.timeout(timeoutMs), ca };
+    try {
+        const answer = await siteFetch(`https://${addressOf(host)}:${port}${path}`, request);
+        return { status: answer.status, body: await answer.text(), location: answer.headers.get("location") ?? "" };
+    } catch {
+        return { status: 0, body: "", location: "" };
+    }
 }
 
 /** Whom a master takes for the leader, by host name; undefined when it does not answer or knows none. */

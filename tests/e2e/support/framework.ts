@@ -46,9 +46,10 @@ export class Framework {
     private readonly places = new Map<string, TaskReference>();
     private readonly scheduler: Scheduler;
 
-    private constructor(secret: string) {
+    private constructor(secret: string, ca: string) {
         this.scheduler = new Scheduler({
             masters: new MastersList(QUORUM.map((host) => `${addressOf(host)}:5050`)),
+            tls: ca === "" ? undefined : { mode: "offered", ca },
             framework: { name: "e2e", user: "root", roles: [ROLE], failoverTimeoutSec: 600 },
             credential: { principal: PRINCIPAL, secret },
             store: new MemoryIdStore(),
@@ -66,7 +67,8 @@ export class Framework {
 
     /** @param secret @default - the one that the stack has generated */
     public static async subscribe(secret?: string): Promise<Framework> {
-        const framework = new Framework(secret ?? (await outputs()).frameworks[PRINCIPAL]?.secret ?? "");
+        const { frameworks, authorities } = await outputs();
+        const framework = new Framework(secret ?? frameworks[PRINCIPAL]?.secret ?? "", authorities);
         await framework.scheduler.start();
         subscribed.add(framework);
         return framework;

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { addressOf, on, PREFIX, QUORUM } from "./hosts";
 import type { Site } from "./stack";
+import { siteFetch } from "./siteFetch";
 import { declareServices, METRONOME_PORT, write } from "./work";
 import { addWork } from "./workqueue";
 
@@ -88,9 +89,12 @@ export async function findAddressOwners(): Promise<string[]> {
 /** When the job last succeeded, in milliseconds since 1970; 0 while no Metronome answers. */
 export function readLastRun(): Promise<number> {
     const answers = METRONOMES.map(async (host) => {
-        const answer = await fetch(`http://${addressOf(host)}:${METRONOME_PORT}/v1/jobs/tick?embed=historySummary`, {
-            signal: AbortSignal.timeout(5000),
-        });
+        const answer = await siteFetch(
+            `https://${addressOf(host)}:${METRONOME_PORT}/v1/jobs/tick?embed=historySummary`,
+            {
+                signal: AbortSignal.timeout(5000),
+            },
+        );
         const { historySummary } = (await answer.json()) as { historySummary: { lastSuccessAt: string } };
         return Date.parse(historySummary.lastSuccessAt);
     });

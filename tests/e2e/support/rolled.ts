@@ -7,7 +7,7 @@ import { tell } from "./steps";
 const SESSION_MS = 10_000;
 
 /** With TLS, the next leader may give up on the registry and restart once more (docs/runbooks/tls.md). No other exit is excused. */
-export async function lastRequestedRestart(host: string, tier: Tier): ReturnType<typeof lastRestart> {
+async function lastRequestedRestart(host: string, tier: Tier): ReturnType<typeof lastRestart> {
     const exits = Number(await on(host, `systemctl show --value -p NRestarts ${tier}`));
     if (exits === 0) return lastRestart(host, tier);
     const journal = await on(
@@ -25,12 +25,10 @@ export async function lastRequestedRestart(host: string, tier: Tier): ReturnType
 }
 
 /** How the members of a tier were restarted, from systemd's timestamps and the polled history. */
-export async function expectRolled(
-    history: History,
-    tier: Tier,
-    findRestart: typeof lastRequestedRestart = lastRestart,
-): Promise<void> {
-    const restarts = (await Promise.all(QUORUM.map((host) => findRestart(host, tier)))).sort((a, b) => a.down - b.down);
+export async function expectRolled(history: History, tier: Tier): Promise<void> {
+    const restarts = (await Promise.all(QUORUM.map((host) => lastRequestedRestart(host, tier)))).sort(
+        (a, b) => a.down - b.down,
+    );
     for (const [index, { host, down, up: started }] of restarts.entries()) {
         expect(started).toBeGreaterThan(down);
         const { roles } = history.before(tier, down);

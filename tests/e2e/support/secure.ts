@@ -1,7 +1,10 @@
 /** Marathon over HTTPS: asked as our clients ask it, with what is to be trusted, while a run changes whose certificates are shown. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { HttpGroup } from "../../../clients/http/group";
 import { sendRequest, type RequestError } from "../../../clients/http/request";
 import { addressOf, on } from "./hosts";
+import { copyDir } from "./places";
 import { pulumi, up } from "./stack";
 import { eventually, pause, tell } from "./steps";
 import { MARATHON_PORT, marathonPassword, SERVERS } from "./work";
@@ -34,6 +37,13 @@ export async function authorities(): Promise<string> {
     const { code, stdout } = await pulumi(["stack", "output", "authorities"]);
     expect(code).toBe(0);
     return stdout;
+}
+
+/** The variables with which the plugin trusts the site's servers, for an import or another program. */
+export async function trustVariables(): Promise<NodeJS.ProcessEnv> {
+    const file = join(copyDir(), "authorities.pem");
+    writeFileSync(file, await authorities());
+    return { PULUMI_MESOS_MASTERS_CA: file, PULUMI_MESOS_MARATHON_CA: file, PULUMI_MESOS_METRONOME_CA: file };
 }
 
 /**

@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { schedulerSource } from "../../../lab/schedulers";
 import { addressOf, on, QUORUM } from "./hosts";
 import { copyDir } from "./places";
+import { siteFetch } from "./siteFetch";
 import { declare, type Site } from "./stack";
 import { eventually } from "./steps";
 
@@ -92,7 +93,7 @@ export interface Said {
 }
 
 async function question(url: string, method: string, body: unknown, headers: Record<string, string>): Promise<Said> {
-    const answer = await fetch(url, {
+    const answer = await siteFetch(url, {
         method,
         headers: { Accept: "application/json", "Content-Type": "application/json", ...headers },
         ...(body === undefined ? {} : { body: JSON.stringify(body) }),
@@ -146,13 +147,13 @@ export function askMarathon(
     const login = Buffer.from(`marathon:${password}`).toString("base64");
     const headers: Record<string, string> = password === "" ? {} : { Authorization: `Basic ${login}` };
     return inTurn(SERVERS, method, (server) =>
-        question(`http://${addressOf(server)}:${MARATHON_PORT}${path}`, method, body, headers),
+        question(`https://${addressOf(server)}:${MARATHON_PORT}${path}`, method, body, headers),
     );
 }
 
 export const askMetronome = (path: string, method = "GET", body?: unknown): Promise<Said> =>
     inTurn([METRONOME_HOST], method, (server) =>
-        question(`http://${addressOf(server)}:${METRONOME_PORT}${path}`, method, body, {}),
+        question(`https://${addressOf(server)}:${METRONOME_PORT}${path}`, method, body, {}),
     );
 
 async function changed(asked: Promise<Said>, what: string): Promise<void> {

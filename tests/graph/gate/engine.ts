@@ -107,7 +107,9 @@ export class Engine {
         if (old === undefined) return this.apply(goal);
         const { changes, replaces = [], deleteBeforeReplace } = type.diff(old.inputs, inputs, this.contextOf(urn));
         const isTriggered = goal.trigger !== null && old.trigger !== null && goal.trigger !== old.trigger;
-        if (replaces.length > 0 || isTriggered || this.options.replaces?.includes(nameOf(urn))) {
+        // A certificate has the name of its server.
+        const isNamed = this.options.replaces?.includes(nameOf(urn)) === true && !urn.includes(":Certificate::");
+        if (replaces.length > 0 || isTriggered || isNamed) {
             if (!deleteBeforeReplace && !request.getDeletebeforereplace()) {
                 const successor = await this.apply(goal);
                 this.superseded.push(old);

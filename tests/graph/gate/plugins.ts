@@ -28,6 +28,13 @@ const constant: ResourceType = {
     update: (id, _before, outputs) => Promise.resolve({ id, outputs }),
 };
 
+/** Certificates and their authority. */
+const signed: ResourceType = {
+    ...constant,
+    create: (inputs, _preview, { name }) =>
+        Promise.resolve({ id: name, outputs: { ...inputs, certificate: name, key: `key-of-${name}`, trusted: name } }),
+};
+
 const portType = (world: World): ResourceType => ({
     ...constant,
     create(inputs, preview, { name }) {
@@ -94,6 +101,8 @@ export function startPlugins(world: World, requests: Requests): Plugins {
             create: ({ project = "" }) =>
                 Promise.resolve({ id: "project", outputs: { project, projectId: world.identity.id, region: "" } }),
         },
+        "mesos:index:Certificate": signed,
+        "mesos:index:CertificateAuthority": signed,
         "mesos:index:Lookup": lookupType(openstack),
         "openstack:networking/port:Port": portType(world),
         "openstack:compute/instance:Instance": instanceType(world, requests),

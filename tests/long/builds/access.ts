@@ -20,7 +20,7 @@ const UNCHANGED = /Resources:\n\s+\d+ unchanged\n/;
 const mayRun = async (host: string, user: string, command: string): Promise<boolean> =>
     (await tryOn(host, `cd / && runuser -u ${user} -- ${command}`)).code === 0;
 const reaches = (host: string, user: string, address = addressOf(SERVER)): Promise<boolean> =>
-    mayRun(host, user, `curl -fsm 10 http://${address}:9180/ping`);
+    mayRun(host, user, `curl -fskm 10 https://${address}:9180/ping`);
 
 export function restrictAccess(site: Site): void {
     addBuilds(site);

@@ -2,6 +2,7 @@
 import { PullForge } from "../../fakes/pullForge";
 import { buildNow, published, STORE, storeStatus } from "../../e2e/support/builds";
 import { addressOf, on } from "../../e2e/support/hosts";
+import { siteFetch } from "../../e2e/support/siteFetch";
 import { declare, preview, pulumi, up } from "../../e2e/support/stack";
 import { eventually } from "../../e2e/support/steps";
 import { restrictAccess } from "./access";
@@ -65,7 +66,7 @@ export function testPullChecks(): void {
         forge.pulls = [good, bad].map((commit, index) => ({ number: index + 1, commit, author: "member" }));
         const status = await waitForStatus(good, /^Passed/);
         expect(status).toMatchObject({ state: "success", context: "build/greeting/here" });
-        expect(await (await fetch(`${status["target_url"]}log/qa.log`)).text()).toBe("good day, twice\n");
+        expect(await (await siteFetch(`${status["target_url"]}log/qa.log`)).text()).toBe("good day, twice\n");
         expect(await waitForStatus(bad, /^QA has failed \(1\)/)).toMatchObject({ state: "failure" });
         expect(await published()).toEqual(before);
         expect(await preview()).toMatch(/Resources:\n\s+\d+ unchanged\n/);

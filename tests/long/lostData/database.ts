@@ -43,10 +43,10 @@ function declare(stack: string, places: Readonly<Record<string, string>>): void 
         ...{ cluster: "shop", ssh, distribution, backup, apps: ["e2e-apps"], jobs: ["e2e-jobs"] },
         hosts: Object.fromEntries(hosts),
         zookeeper: { members: { [head]: 1 }, heapMiB: 128 },
-        masters: { members: [head], tls: { mode: "required" } },
+        masters: { members: [head] },
         pools: { all: { ...pools["build"], hosts: agents } },
         frameworks: { marathon: { roles: ["services"], users: ["task-marathon", "postgres"] } },
-        marathon: { members: [head], ...schedulerSource("marathon"), tls: { issuer: "site" } },
+        marathon: { members: [head], ...schedulerSource("marathon") },
         metronome: { members: [head], ...schedulerSource("metronome"), principal: "marathon" },
         quotas: { services: { limits: { cpus: 2 } } },
     };

@@ -11,7 +11,7 @@ import { healthy } from "../../e2e/support/site";
 import { up } from "../../e2e/support/stack";
 import { eventually } from "../../e2e/support/steps";
 import { marathonPassword, runningTasks, SERVERS } from "../../e2e/support/work";
-import { changeCommitted, changeSite, INSTANCES } from "./site";
+import { changeCommitted, INSTANCES } from "./site";
 
 async function tasksAgain(wanted: readonly string[]): Promise<void> {
     await eventually("Marathon knows its tasks", async () =>
@@ -58,12 +58,6 @@ export function testAdoptions(): void {
     });
 
     test("lost with the site's own authority: another one takes over in three runs, and nobody is ever shown whom he does not trust", async () => {
-        changeSite((site) => {
-            site.masters["tls"] = { mode: "offered" };
-            Object.assign(site["marathon"] as object, { tls: { issuer: "site" } });
-            site["certificates"] = { authority: { protect: false } };
-        });
-        await up();
         const lost = await authorities();
         const [tasks, ids] = [await running(lost), await agentIds()];
         const shown = await Promise.all(SERVERS.map(serial));

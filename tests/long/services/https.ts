@@ -41,10 +41,8 @@ async function declareSecure({ certificate }: Signed, key: string): Promise<void
 /** The declaration with certificates of the site's own authority; one that a test leaves behind may be taken away again. */
 function declareOwn({ days = 30, authority = {} }: { days?: number; authority?: object } = {}): void {
     declareServices({}, (site) => {
-        Object.assign(site["marathon"] as object, { tls: { issuer: "site" } });
-        Object.assign(site["metronome"] as object, { tls: { issuer: "site" } });
         site["discovery"] = { hosts: [FIRST] };
-        site["certificates"] = { days, authority: { protect: false, overlapHours: 0, ...authority } };
+        site["certificates"] = { days, authority: { overlapHours: 0, ...authority } };
     });
 }
 
@@ -139,10 +137,12 @@ export function testHttps(): void {
         };
         expect(problems).toEqual([]);
         const ports = [...urls(MARATHON_PORT, ...SERVERS), ...urls(METRONOME_PORT, METRONOME_HOST)];
-        expect(expiries.map(({ what, daysLeft }) => [what, daysLeft])).toEqual([
-            ...ports.map((url) => [`certificate of ${new URL(url).host}`, 29]),
-            ["certificate of Site CA 1", 3649],
-        ]);
+        expect(expiries.map(({ what, daysLeft }) => [what, daysLeft])).toEqual(
+            expect.arrayContaining([
+                ...ports.map((url) => [`certificate of ${new URL(url).host}`, 29]),
+                ["certificate of Site CA 1", 3649],
+            ]),
+        );
     });
 
     test("the everyday verbs trust the site's authority, and log in to Marathon", async () => {
@@ -205,8 +205,10 @@ export function testHttps(): void {
         });
     });
 
-    test("without it they speak HTTP again, and the private key is gone from their hosts", async () => {
-        declareServices();
+    test("with `tls: false` they speak HTTP, and the private key is gone from their hosts", async () => {
+        declareServices({}, (site) => {
+            for (const kind of ["marathon", "metronome"]) Object.assign(site[kind] as object, { tls: false });
+        });
         await up();
         const answer = await fetch(`http://${addressOf(FIRST)}:${MARATHON_PORT}/v2/info`);
         expect(answer.status).toBe(401);

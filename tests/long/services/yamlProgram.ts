@@ -5,6 +5,7 @@ import { operatorAuth, operatorCall } from "../../e2e/support/endpoints";
 import { addressOf, QUORUM } from "../../e2e/support/hosts";
 import { copyDir } from "../../e2e/support/places";
 import { must, run } from "../../e2e/support/processes";
+import { trustVariables } from "../../e2e/support/secure";
 import { NOW, up } from "../../e2e/support/stack";
 import {
     appNow,
@@ -23,7 +24,7 @@ import {
 const folder = join(copyDir(), "examples", "yaml");
 const command = join(copyDir(), "cli", "pulumi-mesos.mjs");
 const urlsOf = (hosts: readonly string[], port: number): string =>
-    hosts.map((host) => `http://${addressOf(host)}:${port}`).join(",");
+    hosts.map((host) => `https://${addressOf(host)}:${port}`).join(",");
 let env: NodeJS.ProcessEnv;
 
 const inExample = (...args: string[]): Promise<string> =>
@@ -42,6 +43,7 @@ export function testYamlProgram(): void {
             ...process.env,
             PULUMI_BACKEND_URL: `file://${folder}/state`,
             PULUMI_CONFIG_PASSPHRASE: "test",
+            ...(await trustVariables()),
             PULUMI_MESOS_MARATHON: urlsOf(SERVERS, MARATHON_PORT),
             PULUMI_MESOS_MARATHON_CREDENTIALS: `marathon:${await marathonPassword()}`,
             PULUMI_MESOS_METRONOME: urlsOf([METRONOME_HOST], METRONOME_PORT),

@@ -1,5 +1,5 @@
 /** What masters and agents speak, and whether their clients still work. */
-import { askBy, operatorCall, trustMesos } from "../../e2e/support/endpoints";
+import { ask, operatorCall } from "../../e2e/support/endpoints";
 import { AGENTS, QUORUM } from "../../e2e/support/hosts";
 import { healthy } from "../../e2e/support/site";
 import { forgetOutputs, outputs } from "../../e2e/support/stack";
@@ -15,20 +15,18 @@ export const places = [
     ...AGENTS.map((host) => [host, AGENT_PORT] as const),
 ];
 
-/** Speaks to masters and agents as the stack now says. */
+/** @returns the authorities that the stack now names */
 export async function trustNow(): Promise<string> {
     forgetOutputs();
-    const { authorities } = await outputs();
-    trustMesos(authorities === "" ? undefined : authorities);
-    return authorities;
+    return (await outputs()).authorities;
 }
 
 /** Which of plain text and TLS each master and agent answers. */
 export async function spoken(ca: string): Promise<string[]> {
     const said = await Promise.all(
         places.map(async ([host, port]) => {
-            const plain = await askBy(host, port, "/health");
-            const secure = ca === "" ? { status: 0 } : await askBy(host, port, "/health", { ca });
+            const plain = await ask(host, port, "/health", { ca: "" });
+            const secure = ca === "" ? { status: 0 } : await ask(host, port, "/health", { ca });
             return [...(plain.status === 200 ? ["plain"] : []), ...(secure.status === 200 ? ["TLS"] : [])].join("+");
         }),
     );

@@ -1,6 +1,7 @@
 /** The hybrid site's health, asked of every server itself. */
 import { join } from "node:path";
 import { must } from "../../e2e/support/processes";
+import { siteFetch } from "../../e2e/support/siteFetch";
 import { eventually } from "../../e2e/support/steps";
 import { assignedAddresses, holdings } from "./cloud";
 import { HYBRID, hybrid } from "./stack";
@@ -31,8 +32,7 @@ async function zookeeperMode(host: string): Promise<string> {
 
 /** The leader by a master's own word; "" when it does not answer or knows none. */
 async function leaderBy(host: string): Promise<string> {
-    const answer = await fetch(`http://${addressOf(host)}:5050/redirect`, {
-        redirect: "manual",
+    const answer = await siteFetch(`https://${addressOf(host)}:5050/redirect`, {
         signal: AbortSignal.timeout(2000),
     }).catch(() => undefined);
     return /^(?:https?:)?\/\/([^/:]+)/.exec(answer?.headers.get("location") ?? "")?.[1] ?? "";
@@ -46,7 +46,7 @@ export interface Agent {
 
 async function agents(leader: string): Promise<Agent[]> {
     const { operator } = await hybrid.outputs();
-    const answer = await fetch(`http://${addressOf(leader)}:5050/api/v1`, {
+    const answer = await siteFetch(`https://${addressOf(leader)}:5050/api/v1`, {
         method: "POST",
         headers: {
             "Content-Type": "application/json",

@@ -34,7 +34,7 @@ export class SiteRepository {
             ssh: { privateKeyFile: "~/.ssh/site" },
             distribution: { kind: "installed" },
             hosts: { m2: { kind: "bareMetal", address: "192.0.2.2" } },
-            zookeeper: { members: { m2: 1 }, tickTimeMs: 2000, tls: { mode: "required" } },
+            zookeeper: { members: { m2: 1 }, tickTimeMs: 2000 },
             masters: { members: ["m2"] },
             backup: { recipients: [createAgeKey(join(this.scratch, "age.key"))], to: join(this.scratch, "backups") },
         };

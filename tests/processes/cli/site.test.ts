@@ -56,15 +56,13 @@ Hosts whose loss alone stops work:
   bm6: pools.relval; give it a second host
 
 Secrets that cross the network in plain text:
-  Mesos' passwords, and the environments of tasks; set masters.tls
-  ZooKeeper's data between its members; set zookeeper.tls
   ZooKeeper's passwords, and the definitions of apps and jobs that are kept there; the clients in Mesos, Marathon and Metronome have no TLS
 
 open to everybody who can reach the hosts:
   ZooKeeper 2181               passwords for writing, unless other clients already keep nodes there
-  ZooKeeper quorum 2888, 3888  no login
-  master 5050                  passwords
-  agent 5051                   passwords
+  ZooKeeper quorum 2888, 3888  certificates
+  master 5050                  passwords; TLS
+  agent 5051                   passwords; TLS
   tasks 31000-32000            up to each task
 `,
         stderr: "",

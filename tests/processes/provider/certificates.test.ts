@@ -4,6 +4,7 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { HostUnreachableError } from "../../../common/errors";
 import { UNKNOWN } from "../../../common/json";
 import { certificateType } from "../../../provider/resources/certificate";
 import { certificateAuthorityType } from "../../../provider/resources/certificateAuthority";
@@ -18,6 +19,7 @@ afterAll(() => rmSync(dir, { recursive: true }));
 
 let now = Date.now();
 const clock = (): number => now;
+const noLookup = (): Promise<string> => Promise.reject(new Error("no host has a DNS name"));
 
 /** Keeps a resource's state from run to run, like the engine. */
 class Kept {
@@ -62,7 +64,8 @@ class Kept {
     /** @returns whether anything was changed */
     public async up(inputs: Properties): Promise<boolean> {
         expect(await this.type.check(inputs, undefined, this.context)).toEqual([]);
-        if (this.diff(inputs).length === 0) return false;
+        const outside = await this.type.findOutsideChanges?.(inputs, this.context);
+        if (this.diff(inputs).length === 0 && (outside?.changes.length ?? 0) === 0) return false;
         const { outputs, secretOutputs } = await this.run(inputs, false);
         // Every private key is a secret.
         const keys = JSON.stringify(outputs).match(/BEGIN PRIVATE KEY/g)?.length ?? 0;
@@ -93,7 +96,7 @@ const serverInputs = ({ outputs }: Kept, changes: Properties = {}): Properties =
 
 const site = async (): Promise<{ authority: Kept; server: Kept }> => {
     const authority = new Kept(certificateAuthorityType(clock), "authority");
-    const server = new Kept(certificateType(clock), "marathon-bm1");
+    const server = new Kept(certificateType(noLookup, clock), "marathon-bm1");
     await authority.up(authorityInputs());
     await server.up(serverInputs(authority));
     return { authority, server };
@@ -223,7 +226,7 @@ test("a new generation creates a new authority, and no certificate outlives its 
     expect(parseCertificates(authority.outputs["trusted"] ?? "")).toHaveLength(2);
     const short = new Kept(certificateAuthorityType(clock), "short");
     await short.up(authorityInputs({ days: 10 }));
-    const server = new Kept(certificateType(clock), "s");
+    const server = new Kept(certificateType(noLookup, clock), "s");
     await server.up(serverInputs(short));
     expect(server.outputs["notAfter"]).toBe(short.outputs["notAfter"]);
     expect(await server.up(serverInputs(short))).toBe(false);
@@ -240,8 +243,53 @@ test("one run replaces an expired authority and its certificates", async () => {
 
 test("all invalid inputs are reported together", async () => {
     const context: Context = { urn: "", name: "", log: () => undefined };
-    expect(await certificateType().check({ names: [], days: 0.5 }, undefined, context)).toHaveLength(2);
+    expect(await certificateType(noLookup).check({ names: [], days: 0.5 }, undefined, context)).toHaveLength(2);
     expect(
         await certificateAuthorityType().check({ days: 0, overlapHours: -1, generation: 1 }, undefined, context),
     ).toHaveLength(2);
+});
+
+describe("a host with a DNS name", () => {
+    let address: string | undefined;
+    const findAddress = (): Promise<string> =>
+        address === undefined
+            ? Promise.reject(new HostUnreachableError("bm1", "own address", "no route"))
+            : Promise.resolve(address);
+    const named = (authority: Kept, more: Properties = {}): Properties =>
+        serverInputs(authority, {
+            names: ["bm1.example.org"],
+            namedHost: { host: "bm1", connection: { address: "bm1.example.org" }, ...more },
+        });
+    const namesOf = ({ outputs }: Kept) => new X509Certificate(outputs["certificate"] ?? "").subjectAltName;
+
+    test("gets its IP address too, and another certificate only when that changes", async () => {
+        const { authority } = await site();
+        const server = new Kept(certificateType(findAddress, clock), "mesos-bm1");
+        address = "10.0.0.1";
+        await server.up(named(authority));
+        expect(trusts(authority.outputs["trusted"] ?? "", server.outputs["certificate"] ?? "")).toBe(true);
+        expect(await server.up(named(authority))).toBe(false);
+        address = "10.0.0.9";
+        expect(await server.up(named(authority))).toBe(true);
+        expect(namesOf(server)).toBe("DNS:bm1.example.org, IP Address:10.0.0.9");
+        expect(server.messages).toEqual(["a new key and certificate: its host has another IP address"]);
+
+        address = undefined;
+        expect(await server.up(named(authority))).toBe(false);
+        now += 80 * DAY;
+        expect(await server.up(named(authority))).toBe(true);
+        expect(namesOf(server)).toBe("DNS:bm1.example.org, IP Address:10.0.0.9");
+    });
+
+    test("must answer for its first certificate, unless it is offline; it then gets the address when it is back", async () => {
+        const { authority } = await site();
+        const server = new Kept(certificateType(findAddress, clock), "mesos-bm1");
+        address = undefined;
+        await expect(server.up(named(authority))).rejects.toThrow("no route");
+        await server.up(named(authority, { offline: true }));
+        expect(namesOf(server)).toBe("DNS:bm1.example.org");
+        address = "10.0.0.1";
+        await server.up(named(authority));
+        expect(namesOf(server)).toBe("DNS:bm1.example.org, IP Address:10.0.0.1");
+    });
 });

@@ -105,8 +105,8 @@ withPromtool("a stopped Docker matters only on the hosts of a pool that uses it"
 withPromtool("a scheduled job that fails or is skipped links to its row", () => {
     const metrics = jobMetrics("a", FAILED) + jobMetrics("b", SKIPPED) + jobMetrics("c", { ...FAILED, schedules: [] });
     expect(listFiring(metrics)).toEqual([
-        "JobFailed http://10.0.0.3:4051/#work-job%20a",
-        "JobSkipped http://10.0.0.3:4051/#work-job%20b",
+        "JobFailed https://10.0.0.3:4051/#work-job%20a",
+        "JobSkipped https://10.0.0.3:4051/#work-job%20b",
     ]);
     expect(listFiring(metrics, { frontPage: undefined, workloads: {} })[0]).toContain("/v1/jobs/a?embed=history");
 });

@@ -26,6 +26,7 @@ const AMBIGUOUS = new Set([
     "failoverTimeoutSec",
     "force",
     "http",
+    "mode",
     "ports",
     "quorum",
     "scope",

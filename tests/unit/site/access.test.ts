@@ -129,8 +129,8 @@ describe("Metronome", () => {
     });
 
     test.each([
-        [{}, "{ 9000, 9942 }"],
-        [{ "metronome tls": { issuer: "site" } }, "9000"],
+        [{}, "9000"],
+        [{ "metronome tls": false }, "{ 9000, 9942 }"],
     ])("the rules cover every port of its API: %j", (changes, ports) => {
         const rules = planOf(example(changes)).firewalls?.map(({ files }) => files["/etc/pulumi-mesos/firewall.nft"]);
         const guarded = rules?.flatMap((file) => file?.content.match(/(?<=tcp dport ).*(?= jump| reject)/g) ?? []);

@@ -171,10 +171,6 @@ test("whatever uses Mesos' library resolves a name as address when it starts", (
     };
     for (const [name, specs = []] of Object.entries(services))
         expect(textOf(specs, `/etc/systemd/system/${name}.service`)).toContain(`/${name}-address-launch `);
-    expect(faultsOf(changed({ ...names, "masters tls": { mode: "required" } })).map(({ code }) => code)).toEqual([
-        "TLS_ADDRESS",
-        "TLS_ADDRESS",
-    ]);
 });
 
 describe("secrets of flags and registries", () => {

@@ -6,7 +6,7 @@ import { extractSecrets } from "../../../operations/rescue/hostSecrets";
 import { renderHaproxy } from "../../../programs/discovery/haproxy";
 import { parseServices } from "../../../programs/discovery/services";
 import type { LoadBalancerFile } from "../../../programs/discovery/settings";
-import { fillSecrets, type Issue, planSite } from "../../../site";
+import { fillSecrets, type Issue, planSite, type SitePlan } from "../../../site";
 import { planWork } from "../../../site/plan/work";
 import { changed, faultsOf, planOf, textOf, type Tree } from "./sites";
 
@@ -73,11 +73,11 @@ describe("check and the load balancer agree", () => {
         ["BALANCE", "uri"],
     ])("%s = %j: the port is not served", (...[name, value, more]) => {
         const app = appWith({ ...more, [`HAPROXY_0_${name}`]: value });
-        const warnings = checkApp(app);
+        const warnings = checkApp(app, { tls: false });
         expect(codesOf(warnings)).toEqual([["PORT_NOT_SERVED", `HAPROXY_0_${name}`]]);
         expect(warnings[0]).toMatchObject({ file: "apps/web.json", line: expect.any(Number) as number });
         expect(warnings[0]?.fix ?? warnings[0]?.allowed).toBeDefined();
-        const { text, faults } = render(app);
+        const { text, faults } = render(app, { tls: false });
         expect(text).not.toContain("web_0");
         expect(faults).toEqual([expect.stringContaining(warnings[0]?.message ?? "")]);
     });
@@ -127,8 +127,21 @@ test("no message shows a password, and a secret may stand for the hash", () => {
     const app = appWith({ ...named, HAPROXY_0_AUTH: "staff:ops:hunter2", HAPROXY_AUTH: "staff:ops:hunter2" });
     expect(JSON.stringify([checkApp(app), render(app)])).not.toContain("hunter2");
     const HAPROXY_0_AUTH = "staff:ops:${secret:web-hash}";
-    expect(checkApp(appWith({ ...named, HAPROXY_0_AUTH }))).toEqual([]);
+    expect(checkApp(appWith({ ...named, HAPROXY_0_AUTH, HAPROXY_0_REDIRECT_TO_HTTPS: "true" }), withTls)).toEqual([]);
     expect(checkApp(appWith({ HAPROXY_0_AUTH }))[0]?.message).toContain("passwords need HTTP");
+});
+
+test.each<[object, string | undefined]>([
+    [named, 'add HAPROXY_0_REDIRECT_TO_HTTPS: "true"'],
+    [{ ...named, HAPROXY_0_SSL_CERT: "site" }, 'add HAPROXY_0_REDIRECT_TO_HTTPS: "true"'],
+    [{ HAPROXY_0_MODE: "http" }, "add HAPROXY_0_SSL_CERT: /etc/ssl/cert.pem"],
+    [{ HAPROXY_0_MODE: "http", HAPROXY_0_SSL_CERT: "/etc/ssl/cert.pem" }, undefined],
+    [{ ...named, HAPROXY_0_REDIRECT_TO_HTTPS: "false" }, undefined],
+])("a password by HTTP has to be written out: %j", (labels, fix) => {
+    const warnings = checkApp(appWith({ ...labels, HAPROXY_0_AUTH: `staff:ops:${HASH}` }), withTls);
+    expect(warnings.map((one) => `${one.code} ${one.fix?.split(",")[0]}`)).toEqual(
+        fix ? [`LOGIN_PLAIN_TEXT ${fix}`] : [],
+    );
 });
 
 test("with TLS, a host name needs a certificate, and a file of the host is not read", () => {
@@ -149,6 +162,8 @@ test("another program on the port of HTTPS does not stop the load balancer", () 
 });
 
 describe("loadBalancer.tls", () => {
+    const listSigned = ({ certificates }: SitePlan) =>
+        certificates?.servers.filter(({ name }) => name.startsWith("balancer-"));
     let shop: KeyPair;
     let authority: KeyPair;
     const given = (certificate: string, name = "shop"): Tree =>
@@ -161,14 +176,14 @@ describe("loadBalancer.tls", () => {
     });
 
     test("the site's authority signs a certificate for each load balancer", () => {
-        expect(planOf(siteWith(withTls)).certificates?.servers).toEqual([
-            { name: "balancer-bm1", names: ["10.0.0.1", "bm1", "*.example.org"], days: 90 },
+        expect(listSigned(planOf(siteWith(withTls)))).toEqual([
+            { name: "balancer-bm1", names: ["10.0.0.1", "bm1", "*.example.org"], days: 825 },
         ]);
     });
 
     test("a given certificate needs no authority; its key is private, and adopt can read it back", () => {
         const plan = planOf(given(shop.certificate));
-        expect(plan.certificates).toBeUndefined();
+        expect(listSigned(plan)).toEqual([]);
         expect(plan.secrets).toContainEqual({ name: "shop-key", length: 0, given: true });
         const file = plan.loadBalancers[0]?.files["/etc/pulumi-mesos/balance-certificate-shop.pem"];
         expect(file).toMatchObject({ mode: "0600", owner: "haproxy" });
@@ -201,7 +216,8 @@ describe("loadBalancer.tls", () => {
                 planOf(changed({ monitoring: { hosts: ["bm3"] } }, site)).monitoring?.monitors ?? [],
                 "/etc/prometheus/pulumi-mesos.rules.yml",
             );
-        expect(rulesOf(given(shop.certificate))).toContain("CertificateExpiring");
-        expect(rulesOf(siteWith({}))).not.toContain("CertificateExpiring");
+        const plain = { "zookeeper tls": false, "masters tls": false, "marathon tls": false };
+        expect(rulesOf(changed(plain, given(shop.certificate)))).toContain("CertificateExpiring");
+        expect(rulesOf(changed(plain, siteWith({ tls: false })))).not.toContain("CertificateExpiring");
     });
 });

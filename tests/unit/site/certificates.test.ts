@@ -20,7 +20,7 @@ const tree = (changes: Readonly<Record<string, unknown>> = {}): Tree =>
     changed({ frameworks, "marathon members": ["bm[1-2]"], "marathon port": 8443, "marathon tls": tls, ...changes });
 
 const linesOf = (text = ""): string[] =>
-    text.split("\n").filter((line) => /HTTP|SSL|PLAY|WEB_UI/.test(line) && !line.startsWith("#"));
+    text.split("\n").filter((line) => /HTTP|SSL|PLAY|WEB_UI/.test(line) && !/^(#|LIBPROCESS_)/.test(line));
 
 test("Marathon's keystore is created at its start from the certificate and the secret key; HTTP is off", () => {
     const plan = planOf(tree());
@@ -110,7 +110,7 @@ test("programs that follow Marathon get the authority's certificate, but only wi
     const caFile = "/etc/pulumi-mesos/names-authorities.pem";
     expect(settings(tree({ discovery }))).toMatchObject({ marathon: { caFile } });
     expect(planOf(tree({ discovery })).nameServers[0]?.files[caFile]?.content).toBe(site.ca);
-    const plain = tree({ discovery, "marathon tls": undefined });
+    const plain = tree({ discovery, "marathon tls": false });
     expect(settings(plain)).not.toHaveProperty("marathon.caFile");
     expect(planOf(plain).schedulers[0]?.ca).toBeUndefined();
 });
@@ -123,8 +123,9 @@ describe("with the site's own authority", () => {
         const plan = planOf(
             own({ metronome: { members: ["bm2"], tls: { issuer: "site" } }, discovery: { hosts: ["bm3"] } }),
         );
-        expect(plan.certificates).toEqual({
-            authority: { organisation: "small", days: 3650, overlapHours: 24, generation: 1, protect: true },
+        const servers = plan.certificates?.servers.filter(({ name }) => /^(marathon|metronome)-/.test(name));
+        expect({ ...plan.certificates, servers }).toEqual({
+            authority: { organisation: "small", days: 3650, overlapHours: 24, generation: 1, protect: false },
             servers: [
                 {
                     name: "marathon-bm1",
@@ -167,7 +168,7 @@ describe("with the site's own authority", () => {
     test("a plan used without the engine gets the authorities' certificates", () => {
         const [marathon] = withAuthorities(planOf(own()), "PEM").schedulers;
         expect(marathon).toMatchObject({ ca: "PEM", members: [{ service: { tls: { ca: "PEM" } } }, {}] });
-        const given = planOf(tree());
+        const given = planOf(tree({ "masters tls": false, "zookeeper tls": false }));
         expect(given.certificates).toBeUndefined();
         expect(withAuthorities(given, "PEM")).toEqual(given);
     });
@@ -184,17 +185,21 @@ describe("with the site's own authority", () => {
 
     test.each<[string, Readonly<Record<string, unknown>>, string[]]>([
         [
-            "a certificate as well, a name that is none, and lives that do not fit: all of it at once",
+            "a name that is none, and lives that do not fit: all of it at once",
             {
-                "marathon tls": { issuer: "site", certificate: "x", names: ["a b"] },
+                "marathon tls": { names: ["a b"] },
                 certificates: { days: 90, authority: { days: 200, overlapHours: -1 } },
             },
             [
                 "FORMAT marathon.tls.names[0]",
-                "KEY_UNKNOWN marathon.tls.certificate",
                 "OUT_OF_RANGE certificates.authority.overlapHours",
                 "TLS_LIFE certificates.days",
             ],
+        ],
+        [
+            "a certificate as well",
+            { "marathon tls": { issuer: "site", certificate: "x" } },
+            ["KEY_UNKNOWN marathon.tls.certificate"],
         ],
         ["an issuer that there is not", { "marathon tls": { issuer: "sites" } }, ["NOT_ALLOWED marathon.tls.issuer"]],
         [

@@ -40,14 +40,18 @@ const pools: Row[] = [
     ],
     [
         "a drained host with Mesos 1.8",
-        { "distribution version": "1.8.1-2.0.1", "pools work overrides": { bm4: { state: "drained" } } },
+        {
+            "distribution version": "1.8.1-2.0.1",
+            "masters tls": false,
+            "pools work overrides": { bm4: { state: "drained" } },
+        },
         "MESOS_VERSION",
         "pools.work.overrides.bm4.state",
         "drained agents need Mesos 1.9 or newer",
     ],
     [
         "quotas with Mesos 1.8",
-        { "distribution version": "1.8.1-2.0.1", quotas: { services: { limits: { cpus: 1 } } } },
+        { "distribution version": "1.8.1-2.0.1", "masters tls": false, quotas: { services: { limits: { cpus: 1 } } } },
         "MESOS_VERSION",
         "quotas",
         "quotas need Mesos 1.9 or newer",
@@ -193,7 +197,11 @@ const flags: Row[] = [
     ],
     [
         "an isolator of a later version",
-        { "distribution version": "1.8.1-2.0.1", "pools work isolation": ["cgroups/cpu", "linux/nnp"] },
+        {
+            "distribution version": "1.8.1-2.0.1",
+            "masters tls": false,
+            "pools work isolation": ["cgroups/cpu", "linux/nnp"],
+        },
         "ISOLATOR_VERSION",
         "pools.work.isolation[1]",
         "agents do not start with linux/nnp before 1.9",

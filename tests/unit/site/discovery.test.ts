@@ -14,7 +14,7 @@ test("a load balancer follows the site's Marathon with a password that only it c
     expect(loadBalancers.map(({ host }) => host)).toEqual(["bm1", "bm2"]);
     expect(JSON.parse(textOf(loadBalancers, "/etc/pulumi-mesos/balance.json"))).toMatchObject({
         marathon: {
-            urls: ["http://10.0.0.1:8080", "http://10.0.0.2:8080"],
+            urls: ["https://10.0.0.1:8080", "https://10.0.0.2:8080"],
             user: "marathon",
             passwordFile: "/etc/pulumi-mesos/balance-password",
         },
@@ -82,6 +82,8 @@ describe("with Mesos-DNS", () => {
             IPSources: ["netinfo", "mesos", "host"],
             SOAMname: "ns1.mesos",
             SOARname: "root.ns1.mesos",
+            caCertFile: "/etc/mesos-dns/mesos-authorities.pem",
+            mesosHTTPSOn: true,
             dnson: true,
             domain: "mesos",
             externalon: false,

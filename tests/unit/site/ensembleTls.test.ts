@@ -3,7 +3,7 @@ import { checkTlsStep, zookeeperLadder } from "../../../site/change/tlsChange";
 import { changed, faultsOf, planOf, type Tree } from "./sites";
 
 const tree = (mode: string | undefined, changes: Readonly<Record<string, unknown>> = {}): Tree =>
-    changed({ ...(mode === undefined ? {} : { "zookeeper tls": { mode } }), ...changes });
+    changed({ "zookeeper tls": mode !== undefined && { mode }, ...changes });
 const member = (site: Tree) => planOf(site).zookeeper.members[0];
 const cfg = (site: Tree): string[] =>
     (member(site)?.files["/etc/zookeeper/conf/zoo.cfg"]?.content ?? "")
@@ -52,8 +52,8 @@ test.each([
     expect(cfg(tree(mode)).slice(0, 2)).toEqual(lines);
 });
 
-test("without `tls`, there are no TLS settings and no certificates", () => {
-    const plain = tree(undefined);
+test("with `tls: false`, there are no TLS settings and no certificates", () => {
+    const plain = tree(undefined, { "masters tls": false });
     expect(cfg(plain)).toEqual([]);
     expect(Object.keys(member(plain)?.files ?? {}).filter((path) => path.includes("tls-"))).toEqual([]);
     expect(member(plain)?.service).toMatchObject({ tlsMode: undefined });
@@ -68,7 +68,7 @@ test("each member, old or new, has a certificate with its address, in addition t
     const servers = planOf(site).certificates?.servers ?? [];
     const own = servers.filter(({ name }) => name.startsWith("zookeeper-"));
     expect(own.map(({ name }) => name)).toEqual([1, 2, 3, 4, 5].map((number) => `zookeeper-bm${number}`));
-    expect(own[4]).toEqual({ name: "zookeeper-bm5", names: ["10.0.0.5", "bm5"], days: 90 });
+    expect(own[4]).toEqual({ name: "zookeeper-bm5", names: ["10.0.0.5", "bm5"], days: 3650 });
     expect(servers.length).toBeGreaterThan(own.length);
 });
 

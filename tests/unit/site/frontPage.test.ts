@@ -25,6 +25,7 @@ test("the page may only view roles, passes Metronome's firewall, and keeps its p
     expect(JSON.stringify(pools)).not.toContain("principal-front-page");
     expect(Object.values(frontPages[0]?.files ?? {}).filter(({ secrets }) => secrets.length > 0)).toMatchObject([
         { mode: "0600", owner: "mesos-front-page", secrets: ["marathon-http", "principal-front-page"] },
+        { mode: "0600", owner: "mesos-front-page", secrets: [expect.stringMatching(/^key-page-/)] },
     ]);
     expect(
         textOf(

@@ -17,6 +17,7 @@ const plan = planOf(
 const passwords = awkwardTexts(100, /\n/).map((text) => `pw${text}d`);
 const files = Object.entries(Object.fromEntries(listServices(plan).flatMap((spec) => Object.entries(spec.files))))
     .filter(([path, { secrets }]) => secrets.length > 0 && !repeatsSecrets(path) && path !== agentPaths.httpCredentials)
+    .filter(([path]) => !path.endsWith(".pem"))
     .map(([, file]) => file);
 const fill = (text: string, password: string): string =>
     fillSecrets(text, Object.fromEntries(plan.secrets.map(({ name }) => [name, password])));
@@ -73,7 +74,7 @@ test.each([
     ["abc/d", ["zookeeper-digest"]],
     ["abc@d", ["marathon-zookeeper"]],
     ["abc:d", ["marathon-http"]],
-    ["abc\nd", ["marathon-http", "marathon-zookeeper", "zookeeper-digest"]],
+    ["abc\nd", ["marathon-http", "marathon-keystore", "marathon-zookeeper", "zookeeper-digest"]],
 ])("%j is refused where its reader cannot take it", (password, names) => {
     const issues = checkGivenSecrets(plan.secrets, () => password);
     expect(issues.map(({ path }) => path).sort()).toEqual(names);

@@ -56,7 +56,7 @@ test("every host that runs Mesos has one certificate with its address; only the 
             marathon: { members: ["bm3", "bm4"] },
         }),
     );
-    const servers = plan.certificates?.servers ?? [];
+    const servers = plan.certificates?.servers.filter(({ name }) => name.startsWith("mesos-")) ?? [];
     expect(servers.map(({ name }) => name)).toEqual([1, 2, 3, 4, 5, 6].map((number) => `mesos-bm${number}`));
     expect(servers[0]?.names).toEqual(["10.0.0.1", "bm1", "mesos.example.org"]);
     expect(servers[3]?.names).toEqual(["10.0.0.4", "bm4"]);
@@ -129,8 +129,8 @@ test("all clients of the masters get the authorities' certificates: frameworks, 
     });
 });
 
-test("without `tls`, there are no TLS settings; clients outside the engine trust the stack's authorities", () => {
-    const plain = planOf(changed({}));
+test("with `tls: false`, there are no TLS settings; clients outside the engine trust the stack's authorities", () => {
+    const plain = planOf(changed({ "masters tls": false, "zookeeper tls": false }));
     expect(plain.masters.tls).toBeUndefined();
     expect(plain.certificates).toBeUndefined();
     expect(JSON.stringify(plain)).not.toMatch(/SSL_|agent\.sock|tls-key/);
@@ -186,7 +186,10 @@ test.each<[string, Tree]>([
         "what is said to do in Docker's place",
         tree("required", { "pools work containerizers": ["mesos"], "pools work imageProviders": ["docker"] }),
     ],
-    ["the flag where there is no TLS", changed({ "pools work flags": { http_executor_domain_sockets: false } })],
+    [
+        "the flag where there is no TLS",
+        changed({ "masters tls": false, "pools work flags": { http_executor_domain_sockets: false } }),
+    ],
 ])("accepts %s", (_what, site) => {
     expect(faultsOf(site)).toEqual([]);
 });

@@ -106,7 +106,7 @@ test("every rule has a unique name in its group, a severity, and an existing run
     const all = rules.flatMap((group) => group.rules);
     expect(all.length).toBeGreaterThan(25);
     for (const { annotations, labels, for: time } of all) {
-        expect(["check", "masters", "agents", "rescue", "storage", "backup", "frontend"]).toContain(
+        expect(["check", "masters", "agents", "rescue", "storage", "backup", "frontend", "secrets"]).toContain(
             /^docs\/runbooks\/(\w+)\.md$/.exec(annotations.runbook)?.[1],
         );
         expect(labels.cluster).toBe("small");

@@ -272,7 +272,7 @@ describe("security groups", () => {
         expect(opened).toMatchObject({
             "small-marathon": ["tcp 8080-8080", "tcp 15101-15101"],
             "small-metronome": ["tcp 9000-9000", "tcp 15201-15201"],
-            "small-balancers": ["tcp 80-80", "tcp 8405-8405", "tcp 10000-10100"],
+            "small-balancers": ["tcp 80-80", "tcp 443-443", "tcp 8405-8405", "tcp 10000-10100"],
             "small-names": ["udp 53-53", "tcp 53-53"],
         });
         const fromOutside = plan.openstack?.securityGroups

@@ -108,8 +108,8 @@ describe("secrets in plain text", () => {
         expect(readPage("docs/security.md")).toContain(secrets.map(describePlainSecret).join("\n  "));
     });
 
-    test.each(["masters tls", "marathon tls", "metronome tls", "zookeeper tls", "pages"])("%s is asked for", (path) => {
-        const [first] = listPlainSecrets(planModel({ [path]: undefined }).site);
-        expect(first?.setting).toBe(`${path.split(" ")[0]}.tls`);
+    test.each(["masters", "marathon", "metronome", "zookeeper", "pages"])("`tls: false` of %s is named", (section) => {
+        const changes = section === "pages" ? { pages: { tls: false } } : { [`${section} tls`]: false };
+        expect(listPlainSecrets(planModel(changes).site)[0]?.setting).toBe(`${section}.tls`);
     });
 });

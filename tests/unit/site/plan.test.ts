@@ -78,7 +78,8 @@ const allHosts = (): HostSpec[] => {
 
 test("no readable file has a secret, and every secret is listed", () => {
     const plan = planOf(smallSite());
-    const known = new Set(plan.secrets.map(({ name }) => name));
+    const keys = plan.certificates?.servers.map(({ name }) => `key-${name}`) ?? [];
+    const known = new Set([...plan.secrets.map(({ name }) => name), ...keys]);
     for (const { files } of allHosts())
         for (const { mode, content, secrets } of Object.values(files)) {
             if (content.includes("@@secret:")) expect(mode).toBe("0600");
@@ -101,7 +102,9 @@ test("every service is supervised and restarts for each of its files, and only f
             expect(text).toContain("StartLimitIntervalSec=0\n");
             expect([enabled, active]).toEqual([true, true]);
             const isForNextStart = (path: string): boolean =>
-                /((reconnect|mounts|leftovers)\.conf|mesos_(cleaner|leftovers)\.py)$/.test(path);
+                /((reconnect|mounts|leftovers)\.conf|mesos_(cleaner|leftovers)\.py|zookeeper\/tls-\w+\.pem)$/.test(
+                    path,
+                );
             expect(restartOn).toEqual(
                 Object.keys(files)
                     .filter((path) => !isForNextStart(path))

@@ -40,23 +40,25 @@ test("a site without `marathon` and `metronome` has neither", () => {
 
 test("Marathon runs on each of its hosts with the site's masters, its own path in ZooKeeper, and generated secrets", () => {
     const { scheduler, member } = serverOf("marathon", "bm2");
-    expect(scheduler.urls).toEqual(["http://10.0.0.1:8080", "http://10.0.0.2:8080"]);
+    expect(scheduler.urls).toEqual(["https://10.0.0.1:8080", "https://10.0.0.2:8080"]);
     expect(scheduler.login).toEqual({ user: "marathon", secret: "marathon-http" });
     const lines = (name: string): string[] | undefined =>
         member.files[`/etc/marathon/${name}`]?.content.split("\n").filter((line) => line.startsWith("MARATHON_"));
     // A preview shows the lines of a file without secrets only.
     expect(lines("marathon-secrets.env")).toEqual([
         "MARATHON_HTTP_CREDENTIALS=marathon:@@secret:marathon-http:env@@",
+        "MARATHON_SSL_KEYSTORE_PASSWORD=@@secret:marathon-keystore:env@@",
         "MARATHON_ZK=zk://marathon:@@secret:marathon-zookeeper:env@@@10.0.0.1:2181,10.0.0.2:2181,10.0.0.3:2181/marathon",
     ]);
     expect(member.files["/etc/marathon/marathon-secrets.env"]?.mode).toBe("0600");
     expect(member.files["/etc/marathon/marathon.env"]).toMatchObject({ mode: "0644", secrets: [] });
     expect(lines("marathon.env")).toEqual([
+        "MARATHON_DISABLE_HTTP=",
         "MARATHON_ENABLE_FEATURES=task_killing",
         "MARATHON_FAILOVER_TIMEOUT=604800",
         "MARATHON_FRAMEWORK_NAME=marathon",
         "MARATHON_HOSTNAME=10.0.0.2",
-        "MARATHON_HTTP_PORT=8080",
+        "MARATHON_HTTPS_PORT=8080",
         "MARATHON_LAUNCH_QUEUE_REQUEST_TIMEOUT=30000",
         "MARATHON_LEADER_PROXY_READ_TIMEOUT=30000",
         "MARATHON_MASTER=zk://10.0.0.1:2181,10.0.0.2:2181,10.0.0.3:2181/mesos",
@@ -66,6 +68,7 @@ test("Marathon runs on each of its hosts with the site's masters, its own path i
         "MARATHON_MESOS_ROLE=services",
         "MARATHON_MESOS_USER=www",
         "MARATHON_SCALE_APPS_INTERVAL=15000",
+        "MARATHON_SSL_KEYSTORE_PATH=/run/marathon/keystore.p12",
     ]);
     expect(member.files["/etc/marathon/mesos-secret"]).toMatchObject({
         content: "@@secret:principal-marathon@@",
@@ -111,13 +114,13 @@ test("apps and jobs are sent to them with the generated password and their role"
         expect(result).toMatchObject({
             work: {
                 marathon: {
-                    urls: ["http://10.0.0.1:8080", "http://10.0.0.2:8080"],
+                    urls: ["https://10.0.0.1:8080", "https://10.0.0.2:8080"],
                     user: "marathon",
                     passwordSecret: "marathon-http",
                     role: "services",
                     features: ["task_killing"],
                 },
-                metronome: { urls: ["http://10.0.0.2:9000", "http://10.0.0.3:9000"] },
+                metronome: { urls: ["https://10.0.0.2:9000", "https://10.0.0.3:9000"] },
             },
         });
     } finally {

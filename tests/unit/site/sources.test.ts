@@ -23,7 +23,7 @@ test.each([
 ])("the image %s", (source, url) => {
     expect(serverOf({ image: { source, sha256 } })).toMatchObject({
         artifacts: [{ kind: "image", source: `https://${url}`, sha256 }],
-        packages: [{ name: "openjdk-17-jre-headless" }],
+        packages: [{ name: "openjdk-17-jre-headless" }, { name: "openssl" }],
         files: serverOf({ tarball: { source: "/m.tgz", sha256 } })?.files,
     });
 });
@@ -53,7 +53,7 @@ test("only root reads the registry's login, and a new one restarts nothing", () 
 
 test("a package file replaces the package, on hosts that can install it", () => {
     expect(serverOf({ packageFile: { source: "/m.rpm", sha256 } })).toMatchObject({
-        packages: [{ name: "openjdk-17-jre-headless" }],
+        packages: [{ name: "openjdk-17-jre-headless" }, { name: "openssl" }],
         artifacts: [{ kind: "package", source: "/m.rpm" }],
         preflight: { unsupported: { apt: containing("an RPM") } },
     });

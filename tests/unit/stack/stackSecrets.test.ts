@@ -33,7 +33,7 @@ test("the engine starts once for the operator's credential and the passwords", a
             {
                 urn: "urn:pulumi:lab::p::t::lab",
                 type: "pulumi:pulumi:Stack",
-                outputs: { operator: asSecret(operator) },
+                outputs: { operator: asSecret(operator), authorities: "PEM" },
             },
             {
                 urn: "urn:pulumi:lab::p::t::api",
@@ -54,7 +54,11 @@ test.each([
     const content = asSecret(JSON.stringify({ credentials: [{ principal: "operator", secret }] }));
     const files = { "/etc/mesos/agent-http-credentials.json": { content } };
     const state = printState(
-        { urn: "urn:pulumi:lab::p::t::lab", type: "pulumi:pulumi:Stack", outputs: { operator: asSecret(operator) } },
+        {
+            urn: "urn:pulumi:lab::p::t::lab",
+            type: "pulumi:pulumi:Stack",
+            outputs: { operator: asSecret(operator), authorities: "PEM" },
+        },
         { urn: "urn:pulumi:lab::p::t::w1", type: "mesos:index:HostConfig", inputs: { files } },
     );
     expect(await readStackSecrets({}, plan, openStack(state))).toMatchObject({ agentsShareLogin });

@@ -152,7 +152,7 @@ export function listWarnings(progress: Progress, campaign: Campaign): string[] {
     if (progress.summary === undefined) warnings.push(...listConcerns(progress, campaign));
     if (progress.lacksTls)
         warnings.push(
-            "its tasks and credentials travel in plain text, because its CCTools cannot encrypt; name version 7.4 or later in workloads.workQueue.cctools",
+            "its tasks travel in plain text, because its CCTools cannot encrypt; name version 7.4 or later in workloads.workQueue.cctools",
         );
     if (progress.surplus > 0)
         warnings.push(

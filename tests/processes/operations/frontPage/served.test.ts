@@ -37,7 +37,9 @@ jest.setTimeout(120_000);
 beforeAll(async () => {
     servers = await startSources(dir);
     const ports = Object.fromEntries(Object.entries(servers).map(([path, server]) => [path, portOf(server)]));
-    const { frontPages = [] } = planOf(releaseSite({ ...ports, "frontPage everySec": 2 }));
+    // The fixed answers come by HTTP.
+    const plain = { "masters tls": false, "marathon tls": false, "metronome tls": false, "pages tls": false };
+    const { frontPages = [] } = planOf(releaseSite({ ...ports, ...plain, "frontPage everySec": 2 }));
     const install = (name: string, port: string): string => {
         const text = fillSecrets(textOf(frontPages, `/etc/pulumi-mesos/${name}`), SECRETS);
         writeFileSync(join(dir, name), text.replace(/\b1?0\.0\.0\.\d\b/g, "127.0.0.1").replace(/\b4051\b/, port));

@@ -169,7 +169,7 @@ describeWithHaproxy("a load balancer that faces the network", () => {
         await serve({ VHOST: "taken.test" });
         const open = (name: string): Promise<Answer> => get(ports.http, { headers: { host: name } });
         for (const name of [`${NEAR}:${ports.http}`, "Site.test"])
-            expect(await open(name)).toMatchObject({ result: 302, headers: { location: "http://10.0.0.3:4051/" } });
+            expect(await open(name)).toMatchObject({ result: 302, headers: { location: "https://10.0.0.3:4051/" } });
         expect([(await open("taken.test")).result, (await open("other.test")).result]).toEqual([served, 503]);
     });
 

@@ -14,7 +14,6 @@ afterAll(() => bed.remove());
 test("the token arrives, and not in plain text", async () => {
     const port = await reservePort();
     const declared = releaseSite({
-        pages: { tls: { mode: "required" } },
         monitoring: undefined,
         "workloads validations physics statusPort": port,
     });

@@ -36,6 +36,8 @@ beforeAll(async () => {
         "hosts store1 address": "store1.invalid",
         "workloads builds store statusPort": Number(new URL(await store.start()).port),
         "pools services resources ports": ["20000-20010"],
+        // The fake store speaks only HTTP.
+        pages: { tls: false },
     });
     writeFileSync(join(folder, "Pulumi.yaml"), "name: mine\nruntime: nodejs\n");
     writeFileSync(join(folder, "Pulumi.test.yaml"), stringify({ config: { "pulumi-mesos:site": site } }));

@@ -9,7 +9,11 @@ import { loadStack } from "../../../../site/load";
 
 const planned = planSite(loadStack(join(__dirname, "../../../sites/Pulumi.workloads.yaml")).config);
 const withToken = (token?: string) =>
-    ({ ...planned, state: { readSecret: () => Promise.resolve(token) } }) as unknown as OpenSite;
+    ({
+        ...planned,
+        location: { recorded: { secrets: {}, authorities: "PEM" } },
+        state: { readSecret: () => Promise.resolve(token) },
+    }) as unknown as OpenSite;
 
 afterEach(() => jest.restoreAllMocks());
 

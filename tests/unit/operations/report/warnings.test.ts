@@ -57,7 +57,7 @@ function planBalancer(settings: object = {}): object | undefined {
     return result.plan.loadBalancers[0];
 }
 
-const plain = planBalancer();
+const plain = planBalancer({ tls: false });
 const app = (labels: object = {}, port = 10_000, id = "/web"): object => ({
     definition: { id, portDefinitions: [{ port }], labels: { HAPROXY_GROUP: "external", ...labels } },
 });

@@ -165,7 +165,8 @@ describe("TLS of JupyterLab", () => {
         const [{ definition } = { definition: {} }] = notebookDefinitions(result.site, result.plan);
         const warnings = result.plan.warnings.filter(({ path }) => path === `${at}.tls`).map(({ code }) => code);
         const url = result.plan.workloads.analysis?.notebooks[0]?.url;
-        return { url, warnings, definition, signed: result.plan.certificates?.servers[0]?.names };
+        const signed = result.plan.certificates?.servers.find(({ name }) => name.startsWith("balancer-"))?.names;
+        return { url, warnings, definition, signed };
     };
     const deployed = (tls: boolean): RecordedResource[] => {
         const { definition } = planned(example({ [`${root} tls`]: tls }));
@@ -197,7 +198,10 @@ describe("TLS of JupyterLab", () => {
     test("another use for port 443 is an error, except for a restore of a site that is deployed without it", () => {
         const site = example({ ...unset, "loadBalancer healthPort": 443 });
         expect(faultsOf(site)).toMatchObject([{ code: "PORT_CLASH" }]);
-        expect(faultsOf(withKeptValues(site, listKeptValues(site, deployed(false))) as Tree)).toEqual([]);
+        const balancer = { urn: "", type: "mesos:index:HostConfig", inputs: { service: { kind: "loadBalancer" } } };
+        expect(faultsOf(withKeptValues(site, listKeptValues(site, [...deployed(false), balancer])) as Tree)).toEqual(
+            [],
+        );
     });
 
     test("a given certificate for its names is used", async () => {

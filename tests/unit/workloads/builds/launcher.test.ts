@@ -91,7 +91,7 @@ describe("with Mesos", () => {
 
     const write = (name: string, text: string): void => writeFileSync(join(dir, name), text, { mode: 0o600 });
     const writeSettings = (changes: object = {}): void => {
-        const local = { masters: [cluster.master.address], secretFile: join(dir, "secret") };
+        const local = { masters: [cluster.master.address], secretFile: join(dir, "secret"), tls: undefined };
         write("launcher.json", JSON.stringify({ ...settings, ...local, ...changes }));
     };
 

@@ -121,6 +121,7 @@ test("only builders and the store's host get programs, folders and a password, w
     expect(secrets(store1)).toEqual([
         ["/etc/mesos-builds/logins", "0600", "mesos-store", "builds-password"],
         ["/etc/mesos-builds/release-token", "0600", "mesos-store", "builds-release-token"],
+        ["/etc/mesos-builds/metronome-authorities.pem", "0644", "root"],
     ]);
     expect(build01?.packages.map(({ name }) => name)).toEqual(["mesos", "curl", "nodejs", "git", "rsync"]);
     for (const host of [build01, store1]) expect(host?.files["/usr/lib/mesos-builds/mesos-builds.js"]).toBeDefined();
@@ -289,7 +290,7 @@ describe("checks of pull requests", () => {
         const plan = planOf(withCheck());
         const filesOn = (host: string) =>
             Object.entries(plan.pools.flatMap(({ agents }) => agents).find((agent) => agent.host === host)?.files ?? {})
-                .filter(([path]) => path.startsWith("/etc/mesos-builds/"))
+                .filter(([path]) => path.startsWith("/etc/mesos-builds/") && !path.endsWith("-authorities.pem"))
                 .map(([path, { owner, mode }]) => `${path.slice("/etc/mesos-builds/".length)} ${owner} ${mode}`);
         expect(["build01", "arm01", "store1"].map(filesOn)).toEqual([
             ["password mesos-build 0600", "checks-password mesos-check 0600"],

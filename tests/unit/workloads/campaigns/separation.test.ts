@@ -7,11 +7,14 @@ import { planRestarts } from "../../../../provider/host/config";
 import type { HostSpec, SitePlan } from "../../../../site";
 import { Choices } from "../../../../site/deployed/choices";
 import { loadStack } from "../../../../site/load";
+import { describePlainSecret } from "../../../../site/plainText";
 import { listServices } from "../../../../site/plan/services";
+import { parseSite } from "../../../../site/validate";
+import { listPlainSecrets } from "../../../../workloads/campaigns/encryption";
 import { chooseUsers } from "../../../../workloads/workQueue/ownWorkers";
 import { decide } from "../../../support/keepingLines";
 import { countRuns } from "../../../support/searches";
-import { changed, faultsOf, type Tree } from "../../site/sites";
+import { changed, faultsOf, type Tree, warningsOf } from "../../site/sites";
 import { deploy, pilot, settingsOf, siteWith } from "./sites";
 
 const FILE = "/etc/mesos-workers/production-pilot.password";
@@ -88,22 +91,31 @@ describe("a campaign that version 1.3 has deployed", () => {
     });
 });
 
-const TLS = { "masters tls": { mode: "required" } };
 const CCTOOLS = { "workloads workQueue cctools": "/opt/cctools" };
+const PROXY = { [`${pilot} credentials`]: [{ file: "/etc/grid/proxy.pem" }] };
+const SHARED = { [`${pilot} ownWorkers`]: false };
 
-test.each<[Tree, string | undefined, RegExp | undefined]>([
-    [{}, undefined, undefined],
-    [{ ...TLS, ...CCTOOLS }, "wanted", undefined],
-    [TLS, "wanted", /Debian 12's CCTools cannot encrypt/],
-    [{ ...TLS, ...CCTOOLS, [`${pilot} ownWorkers`]: false }, undefined, /production-pilot travel in plain text/],
-    [{ ...TLS, "workloads workQueue tls": false }, undefined, undefined],
-    [{ "workloads workQueue tls": true, [`${pilot} ownWorkers`]: false }, "required", undefined],
-])("with %j, TLS is %s", (changes, tls, warning) => {
+test.each<[Tree, string | undefined, RegExp]>([
+    [{}, "wanted", /^the tasks of campaigns.*Debian 12/],
+    [CCTOOLS, "wanted", /^$/],
+    [{ ...CCTOOLS, ...SHARED }, undefined, /^the tasks of campaigns.*--ssl/],
+    [{ "masters tls": false }, undefined, /^$/],
+    [{ ...SHARED, "workloads workQueue tls": true }, "required", /^$/],
+    [{ ...CCTOOLS, ...PROXY, ...SHARED, "masters tls": false }, "required", /^$/],
+    [{ ...PROXY, "workloads workQueue tls": false }, undefined, /^the credentials of jobs; remove/],
+])("with %j, TLS is %s", (changes, tls, plainText) => {
     const { plan, members } = deploy(siteWith(changes));
     expect(settingsOf(members.get("pilot") ?? asInputs(firstAgent(plan))).tls).toBe(tls);
-    expect(plan.warnings.filter(({ code }) => code === "CAMPAIGN_PLAIN_TEXT")).toMatchObject(
-        warning === undefined ? [] : [{ message: expect.stringMatching(warning) as string }],
-    );
+    const site = parseSite(siteWith(changes));
+    expect(site && listPlainSecrets(site).map(describePlainSecret).join()).toMatch(plainText);
+});
+
+test("credentials need a CCTools with TLS, which `check` says unless the site names its own", () => {
+    const listWarnings = (changes: Tree) => warningsOf(siteWith(changes)).filter(({ code }) => code === "CAMPAIGN_TLS");
+    expect(listWarnings(PROXY)).toMatchObject([
+        { message: expect.stringContaining("production-pilot cannot start") as string },
+    ]);
+    expect(listWarnings({ ...PROXY, ...CCTOOLS })).toEqual([]);
 });
 
 test("workers cannot be a campaign's own without passwords", () => {

@@ -27,6 +27,7 @@ test("the framework's settings are valid, and only its own user can read the sec
     expect(secret.map(([path, { mode, owner }]) => [path, mode, owner])).toEqual([
         ["/etc/mesos-dds/mesos-secret", "0600", "dds"],
         ["/etc/mesos-dds/zookeeper-digest", "0600", "dds"],
+        ["/etc/pulumi-mesos/page-9098.pem", "0600", "dds"],
     ]);
 });
 

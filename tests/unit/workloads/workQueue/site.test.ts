@@ -44,18 +44,19 @@ test("only the service's user can read its secrets", () => {
         ["/etc/mesos-workqueue/password", "0600", "workqueue", "workqueue-password"],
         ["/etc/mesos-workqueue/validation-pass1.password", "0600", "workqueue", "campaign-validation-pass1-password"],
         ["/etc/mesos-workqueue/production-pilot.password", "0600", "workqueue", "campaign-production-pilot-password"],
+        ["/etc/pulumi-mesos/page-9099.pem", "0600", "workqueue", "key-page-workqueue.mesos1"],
     ]);
     expect(plan.secrets.map(({ name }) => name)).toEqual(
         expect.arrayContaining(["workqueue-zookeeper", "workqueue-password"]),
     );
 });
 
-test("instances change one at a time, and any change of their files but the links and the campaigns' restarts them", () => {
+test("instances change one at a time, and any change of their files but the page's and the campaigns' restarts them", () => {
     const [first] = workQueue?.members ?? [];
     expect(first?.rollout).toMatchObject({ tier: "workQueue", maxUnavailable: 1 });
     expect(first?.units["mesos-workqueue.service"]?.restartOn).toEqual(
         Object.keys(first?.files ?? {})
-            .filter((path) => !/\/(pages|managers)\.json$|\.password$/.test(path))
+            .filter((path) => !/\/(pages|managers)\.json$|\.password$|\/page-9099/.test(path))
             .sort(),
     );
 });
