@@ -2,17 +2,7 @@
 import { formatCommand } from "../../common/commandText";
 import type { Escape } from "../../common/formats/escapes";
 import { isObject, type Json, type JsonObject } from "../../common/json";
-import { absoluteId } from "../marathon/definitions/paths";
 import type { Findings } from "./finding";
-import {
-    defaultReading,
-    findDeployedReadings,
-    findTexts,
-    type Insertion,
-    isAmbiguous,
-    mayBeSplit,
-    type Reading,
-} from "./readings";
 import {
     BOOLEAN_REFERENCE,
     escapePrefix,
@@ -22,8 +12,8 @@ import {
     isShellField,
     LIKELY_REFERENCE,
     NUMBER_REFERENCE,
+    type Reference,
     referenceFormats,
-    replaceReferences,
     splitAtReferences,
 } from "./references";
 
@@ -35,20 +25,12 @@ export interface StackValues {
     hasSecret(name: string): boolean;
     /** Stands for the secret until it is filled in. */
     secretMark(name: string, escapes: readonly Escape[]): string;
-    /** @default - nothing is known to be deployed */
-    readonly deployed?: {
-        definition(id: string, withSecrets: boolean): JsonObject | undefined;
-        /** The value is only compared with deployed texts. */
-        secret(name: string): string | undefined;
-    };
 }
 
 /** Where a value stands. */
 interface Place {
     /** For messages. */
     readonly source: string;
-    /** Id of the app, pod, group or job around it. */
-    readonly owner: string;
     /** Its key, or that of its list; empty for a document. */
     readonly field: string;
     readonly isCommand: boolean;
@@ -57,6 +39,16 @@ interface Place {
 const REFERENCE_SYNTAX =
     "write ${config:NAME} or ${secret:NAME}, with only letters, digits and _ . - in NAME; ${number:NAME} and ${boolean:NAME} must be the whole value";
 
+/** Whether a shell takes a text for arguments and nothing else: no operator, comment, substituted command or open quotation. */
+const isArguments = (text: string): boolean => /^(?:[^'"`\\;&|<>()#\r\n{}]|\{\w+\}|'[^']*'|"[^"`\\({]*")*$/.test(text);
+
+/** Whether a value outside quotation marks may be meant as several arguments, as none, or as a variable or pattern. */
+const mayBeSplit = (reference: Reference, value: string): boolean =>
+    !reference.hasFormat &&
+    reference.escapes[0] === "word" &&
+    /^$|^~|[\s$*]/.test(value) &&
+    escapeValue(value, reference) !== value;
+
 export class ValueFiller {
     public constructor(
         private readonly values: StackValues,
@@ -64,17 +56,10 @@ export class ValueFiller {
     ) {}
 
     public fillDocument(document: JsonObject, source: string): JsonObject {
-        return this.fillObject(document, { source, owner: "/", field: "", isCommand: false });
-    }
-
-    private findOwner({ id, run }: JsonObject, { owner, field }: Place): string {
-        if (typeof id !== "string" || !["", "apps", "pods", "groups"].includes(field)) return owner;
-        const filled = replaceReferences(id, false, ({ name }) => this.values.config(name) ?? "");
-        return isObject(run) ? filled : absoluteId(filled, owner);
+        return this.fillObject(document, { source, field: "", isCommand: false });
     }
 
     private fillObject(object: JsonObject, place: Place): JsonObject {
-        const owner = this.findOwner(object, place);
         return Object.fromEntries(
             Object.entries(object).map(([field, item]) => {
                 this.warnOfUnfilled(
@@ -83,7 +68,7 @@ export class ValueFiller {
                     "references work only in values: write the name out",
                 );
                 const isCommand = isShellField(field, place.field);
-                return [field, this.fillValue(item, { source: `${place.source}/${field}`, owner, field, isCommand })];
+                return [field, this.fillValue(item, { source: `${place.source}/${field}`, field, isCommand })];
             }),
         );
     }
@@ -113,46 +98,24 @@ export class ValueFiller {
             this.findings.warn("FILE_VALUE_UNFILLED", source, `${reference} is not filled in`, { fix });
     }
 
-    private fillText(text: string, { source, owner, field, isCommand }: Place): string {
-        const { deployed } = this.values;
+    private fillText(text: string, { source, isCommand }: Place): string {
         const pieces = splitAtReferences(text);
         for (const piece of pieces) this.warnOfUnfilled(piece, source, REFERENCE_SYNTAX);
-        const insertions = findReferences(text, isCommand).map((reference, index): Insertion => {
-            const value =
-                reference.kind === "secret" ? deployed?.secret(reference.name) : this.values.config(reference.name);
-            return { reference, value, before: pieces[index] ?? "", after: pieces[index + 1] ?? "" };
-        });
-        const hasSecrets = insertions.some(({ reference }) => reference.kind === "secret");
-        const definition = insertions.some(isAmbiguous) ? deployed?.definition(owner, hasSecrets) : undefined;
-        const readings = findDeployedReadings(insertions, findTexts(definition, field));
-        const filled = insertions.map((insertion, index) => {
-            const reading = this.chooseReading(insertion, readings[index], source);
-            return insertion.before + this.resolve(insertion, reading, source);
-        });
+        const filled = findReferences(text, isCommand).map(
+            (reference, index) => (pieces[index] ?? "") + this.resolve(reference, source),
+        );
         return [...filled, pieces.at(-1)].join("");
     }
 
-    private chooseReading(insertion: Insertion, deployed: Reading | undefined, source: string): Reading {
-        if (!isAmbiguous(insertion)) return "escaped";
-        const reading = deployed ?? defaultReading(insertion);
-        const { text, kind, name } = insertion.reference;
-        const [raw, escaped] = [`\${${kind}:${name}:raw}`, `\${${kind}:${name}:escaped}`];
-        if (mayBeSplit(insertion)) {
-            const effect = reading === "raw" ? "is split and expanded by the shell" : "is one literal argument";
-            const otherwise = this.values.deployed === undefined ? ", unless it is deployed otherwise" : "";
-            const message = `${text} ${effect}${deployed === undefined ? otherwise : ", as deployed"}`;
-            this.findings.warn("FILE_VALUE_WORD", source, message, {
-                value: insertion.value,
-                fix: `write ${raw} to let the shell split and expand it, or ${escaped} for one literal argument`,
-            });
-        } else if (reading === "raw")
-            this.findings.warn("FILE_VALUE_RAW", source, `${text} is inserted without escaping, as deployed`, {
-                fix: `write ${raw} to keep this, or ${escaped} to escape it for its place`,
-            });
-        return reading;
+    private warnOfWords({ text, name }: Reference, value: string, source: string): void {
+        const effect = isArguments(value) ? "is split and expanded by the shell" : "is one literal argument";
+        this.findings.warn("FILE_VALUE_WORD", source, `${text} ${effect}`, {
+            value,
+            fix: `write \${config:${name}:raw} to let the shell split and expand it, or \${config:${name}:escaped} for one literal argument`,
+        });
     }
 
-    private resolve({ reference }: Insertion, reading: Reading, source: string): string {
+    private resolve(reference: Reference, source: string): string {
         const { text, kind, name, escapes, unknownFormat, endLine } = reference;
         if (kind === "number") {
             this.findings.refuse("FILE_NUMBER_IN_TEXT", source, `${text} must be the whole value: it is a number`);
@@ -165,11 +128,13 @@ export class ValueFiller {
             });
         if (kind === "secret") {
             if (!this.values.hasSecret(name)) return this.refuseMissing("secret", name, source);
-            if (reading === "raw") return this.values.secretMark(name, []);
             return escapePrefix(reference) + this.values.secretMark(name, escapes);
         }
         const value = this.readText(name, source);
-        if (reading === "raw") return value;
+        if (mayBeSplit(reference, value)) {
+            this.warnOfWords(reference, value, source);
+            if (isArguments(value)) return value;
+        }
         if (value.split("\n").some((line) => line.trimStart() === endLine))
             this.findings.refuse("FILE_VALUE_END", source, `a line of ${text} would end the here-document`, {
                 value: endLine,

@@ -2,28 +2,18 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { isRunFor, readRunContext } from "../../common/runContext";
-import type { ReadResources, StackState } from "../../site/deployed/state";
-import { exportOwnState, hasEngine, oncePerRun, readOwnResources } from "./ownState";
+import type { StackState } from "../../site/deployed/state";
+import { hasEngine, oncePerRun, readOwnResources } from "./ownState";
 import { type Scope, selectResources } from "./scope";
-import type { GivenSecrets } from "./stackConfig";
 
-function readOrWarn(read: () => readonly RecordedResource[] | Error): ReadResources {
-    const readOnce = oncePerRun(() => {
-        const resources = hasEngine() ? read() : [];
-        if (resources instanceof Error)
-            void pulumi.log.warn(
-                `cannot read the state, so defaults apply in place of deployed values (docs/upgrading.md)\n  ${resources.message}`,
-            );
-        return resources;
-    });
-    return () => {
-        const resources = readOnce();
-        return resources instanceof Error ? undefined : resources;
-    };
-}
-
-const readResources = readOrWarn(readOwnResources);
-const revealResources = readOrWarn(() => exportOwnState("--show-secrets"));
+const readResources = oncePerRun(() => {
+    const resources = hasEngine() ? readOwnResources() : [];
+    if (resources instanceof Error)
+        void pulumi.log.warn(
+            `cannot read the state, so defaults apply in place of deployed values (docs/upgrading.md)\n  ${resources.message}`,
+        );
+    return resources;
+});
 
 /** The resources of a site; none if the state cannot be read, which the check of volumes reports. */
 export function readRecorded(scope: Scope | undefined): readonly RecordedResource[] {
@@ -32,18 +22,13 @@ export function readRecorded(scope: Scope | undefined): readonly RecordedResourc
 }
 
 /** The part of the state that belongs to a site. */
-export function stateOf(scope: Scope | undefined, secrets: GivenSecrets): StackState {
-    const select =
-        (read: ReadResources): ReadResources =>
-        () => {
-            const resources = read();
-            return resources && selectResources(scope, resources);
-        };
+export function stateOf(scope: Scope | undefined): StackState {
     return {
-        resources: select(readResources),
-        revealed: select(revealResources),
+        resources() {
+            const resources = readResources();
+            return resources instanceof Error ? undefined : selectResources(scope, resources);
+        },
         isOutdated: isRunFor("repair"),
         keepsDeployed: readRunContext().kept !== undefined || isRunFor("autoscale"),
-        secret: secrets.text,
     };
 }

@@ -99,7 +99,7 @@ export function keepMessage(error: unknown): never {
 export function createSite(source: Omit<SiteSource, "state">, given: Layout): Site | Promise<Site> {
     requirePlugin();
     const scope = findScope(given.owner);
-    const state = stateOf(scope, source.secrets);
+    const state = stateOf(scope);
     const site = readSite({ ...source, state });
     checkIdentity(site.plan, scope);
     const members = readMembers(site.plan);

@@ -93,7 +93,7 @@ export class DockerUsers {
 
     /** A new `user` is a decision, and restarts the tasks anyway. */
     private isDeployedWithoutUser(id: string, definition: JsonObject): boolean {
-        const deployed = this.state && findDeployedDefinition(this.state, id, false);
+        const deployed = this.state && findDeployedDefinition(this.state, id);
         return deployed !== undefined && lacksUser(deployed) && declaredUser(deployed) === declaredUser(definition);
     }
 }

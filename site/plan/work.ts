@@ -14,7 +14,7 @@ import { checkHandOver } from "../checks/definitions/handOver";
 import { checkSavedApps, listUnsavedData } from "../checks/definitions/savedData";
 import { findDefinitionPlaceholders } from "../checks/placeholders";
 import { checkEmptyFiles } from "../deployed/emptyFiles";
-import { findDeployedDefinition, type StackState } from "../deployed/state";
+import type { StackState } from "../deployed/state";
 import type { SiteConfig } from "../schema";
 import { checkWorkloadTasks } from "../workloads/taskFit";
 import { listNeeds, workloads } from "../workloads/workload";
@@ -264,10 +264,6 @@ export function planWork(
         numberText: (name: string) => sources.numberText?.(name),
         hasSecret: (name: string) => generated.includes(name) || sources.hasSecret(name),
         secretMark,
-        deployed: state && {
-            definition: (id: string, withSecrets: boolean) => findDeployedDefinition(state, id, withSecrets),
-            secret: state.secret,
-        },
     };
     const files = readDefinitions(
         [...sources.apps, ...sources.jobs],

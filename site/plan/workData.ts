@@ -44,8 +44,7 @@ export function findDeployedHost(
 ): HostSpec | undefined {
     const recorded = listRecordedServices(resources);
     if (service !== undefined) return recorded.find(({ units }) => Object.hasOwn(units, service.unit));
-    const state = { resources: () => resources, revealed: () => undefined, secret: () => undefined };
-    const constraints = findDeployedDefinition(state, app ?? "", false)?.["constraints"];
+    const constraints = findDeployedDefinition({ resources: () => resources }, app ?? "")?.["constraints"];
     const [, , pattern] =
         [constraints]
             .flat()

@@ -188,11 +188,7 @@ export class AppStack {
             type: "mesos:index:MarathonApp",
             inputs,
         }));
-        const peers = findAddressPeers(apps, {
-            resources: () => resources,
-            revealed: () => resources,
-            secret: () => "",
-        });
+        const peers = findAddressPeers(apps, { resources: () => resources });
         const checkApp = async (definition: JsonObject) => {
             const id = asString(definition["id"]);
             const balancers = omitUndefined({ urls: balancerUrls, sharesWith: peers.get(id) });

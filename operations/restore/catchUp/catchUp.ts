@@ -60,7 +60,7 @@ export class CatchUp {
     public async planFrameworks(agents: AgentSurvey): Promise<FrameworkPlan[]> {
         const { site, stack, progress } = this.context;
         const [nodes, resources] = [await this.readNodes(), await stack.revealResources()];
-        const work = readWork(site, resources, this.secrets);
+        const work = readWork(site, resources);
         const plans = planFrameworks(site, { ...this.comparison.evidence, nodes, resources, work, agents });
         const differences = plans.flatMap((plan) => plan.differences);
         const logged = new Set(this.comparison.differences.map(({ text }) => text));

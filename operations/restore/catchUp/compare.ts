@@ -39,23 +39,14 @@ export function planFrameworks({ plan }: Pick<RescueSite, "plan">, evidence: Evi
     });
 }
 
-/**
- * @param secrets values by name, if `resources` have theirs in plain text
- * @throws {UserError} with all errors in the definitions
- */
-export function readWork(
-    location: RescueSite,
-    resources: readonly RecordedResource[],
-    secrets?: Readonly<Record<string, string>>,
-): WorkPlan {
+/** @throws {UserError} with all errors in the definitions */
+export function readWork(location: RescueSite, resources: readonly RecordedResource[]): WorkPlan {
     // Definitions are checked against all agents that elastic pools can have.
     const { site, plan, folder, file, recorded } = readSite(location);
     const stack = loadProgramStack(location);
     const values = recorded ? { ...stack.values, hasSecret: () => true } : stack.values;
     const result = planSiteWork(site, plan, folder, values, {
         resources: () => resources,
-        revealed: () => secrets && resources,
-        secret: (name) => secrets?.[name],
         isOutdated: true,
         keepsDeployed: true,
     });

@@ -37,7 +37,7 @@ function plan(files: Readonly<Record<string, string | Buffer>>, changes: Tree = 
             type,
             inputs: { definition: { id } },
         }));
-    const state = { resources, revealed: resources, secret: () => undefined };
+    const state = { resources };
     const result = planSiteWork(site.site, site.plan, root, { config: () => undefined, hasSecret: () => true }, state);
     if ("issues" in result) return { errors: summarize(result.issues), text: formatIssues(result.issues) };
     const { items, warnings } = result.work;

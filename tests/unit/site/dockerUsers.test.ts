@@ -44,7 +44,7 @@ function plan(definition: JsonObject, { site = {}, deployed, isOwn = false, keep
     const kind = "run" in definition ? "job" : "app";
     const type = kind === "job" ? "mesos:index:MetronomeJob" : "mesos:index:MarathonApp";
     const resources = () => (deployed ? [{ urn: "", type, inputs: { definition: deployed } }] : []);
-    const state: StackState = { resources, revealed: resources, secret: () => undefined, keepsDeployed };
+    const state: StackState = { resources, keepsDeployed };
     const files = isOwn ? [] : [{ path: "a.json", text: JSON.stringify(definition) }];
     const definitions: Definition[] = isOwn ? [{ kind, definition, source: "own" }] : [];
     const sources = { apps: files, jobs: [], definitions, state, config: () => undefined, hasSecret: () => false };

@@ -64,6 +64,14 @@ test.each([
     expect(read({ cmd }, "-b -c")).toMatchObject({ definition: { cmd: expected }, codes });
 });
 
+test.each([
+    ["", "a "],
+    ["b; c", "a 'b; c'"],
+    ["$(b) c", "a '$(b) c'"],
+])("the value %j is split only if that cannot start a command", (value, cmd) => {
+    expect(read({ cmd: "a ${config:v}" }, value)).toMatchObject({ definition: { cmd }, codes: ["FILE_VALUE_WORD"] });
+});
+
 test("a value must not end a here-document", () => {
     expect(read({ cmd: "cat <<END\n${config:v}\nEND" }, "a\nEND\nb").codes).toEqual(["FILE_VALUE_END"]);
 });

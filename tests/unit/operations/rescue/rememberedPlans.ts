@@ -13,7 +13,6 @@ export function rememberPlans(): typeof Site {
         planSiteWork: remember(actual.planSiteWork, (site, _plan, _root, _values, state) => [
             identify(site),
             state?.resources(),
-            state?.revealed(),
         ]),
     };
 }
