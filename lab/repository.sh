@@ -44,7 +44,7 @@ fetch() {
   mv "$to.part" "$to"
 }
 index() { # what dpkg-scanpackages would write, without dpkg-dev
-  cd "$1"
+  cd "$1" || exit
   for deb in *.deb; do
     dpkg-deb -f "$deb"
     printf 'Filename: ./%s\nSize: %s\nSHA256: %s\n\n' "$deb" "$(stat -c %s "$deb")" "$(sha256sum "$deb" | cut -d' ' -f1)"

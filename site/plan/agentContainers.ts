@@ -34,10 +34,7 @@ export function dockerWrapper(pool: PoolConfig): Record<string, ManagedFile> {
  * their layers. Hosts that get Mesos without a package manager may have none; the preflight warns there.
  */
 export function listPackages(pool: PoolConfig, { kind }: Distribution): ManagedPackage[] {
-    // Deployed pools of this kind have curl as an ordinary package, and their agents would restart without it.
-    const listsCurl =
-        pullsImages(pool) && (!pool.isolation.includes("docker/runtime") || Object.keys(pool.registries).length > 0);
-    const names = listsCurl && !pool.packages.includes("curl") ? [...pool.packages, "curl"] : pool.packages;
+    const names = pool.packages;
     const needed = pullsImages(pool) || usesDocker(pool) ? ["curl", "tar", "gzip"] : ["curl"];
     const tools = kind === "installed" || kind === "tarball" ? [] : needed.filter((name) => !names.includes(name));
     return [...names.map((name) => ({ name })), ...tools.map((name) => ({ name, isTool: true }))];

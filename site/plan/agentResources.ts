@@ -3,7 +3,7 @@ import type { AgentResources } from "./types";
 
 const scalar = (name: string, value: number) => ({ name, type: "SCALAR", scalar: { value } });
 
-/** Only JSON can describe disks. Agents without any keep the short form, since another text would restart them. */
+/** Only JSON can describe disks. Agents without any get the short form, which is easier to read in a preview. */
 export function formatResources({ cpus, memMiB, diskMiB, disks = [], gpus, ports }: AgentResources): string {
     const amounts = Object.entries({ cpus, mem: memMiB, disk: diskMiB });
     if (gpus !== undefined) amounts.push(["gpus", gpus]);

@@ -34,7 +34,6 @@ function listMasks(texts: readonly string[]): string {
     return [...new Set(lines)].join("");
 }
 
-/** Scripts and files that only some sites need are left out for the others, whose servers a new one would restart. */
 export function mesosUnitFiles(site: SiteConfig, unit: MesosUnit): Record<string, ManagedFile> {
     const { kind, distribution, hasDnsName, loggedFiles = [], companions = {} } = unit;
     const name = `mesos-${kind}`;

@@ -9,16 +9,6 @@ import { main, run } from "../steps.mjs";
 
 const requirements = join(projectDir, "toolchain", "lint", "shell.txt");
 
-/**
- * Older files, and the findings that they keep. A changed launcher would restart its service.
- * @type {Readonly<Record<string, string>>}
- */
-const exempt = {
-    "lab/repository.sh": "SC2164",
-    "ansible-templates/templates/address-launch.j2": "SC2043",
-    "ansible-templates/templates/masked-launch.j2": "SC1007",
-};
-
 /** aliBuild's recipes start with YAML. */
 const recipes = ["tests/*/recipes/*", "tests/*/alidist/*"];
 
@@ -40,7 +30,7 @@ await main(async () => {
         const text = readFileSync(join(projectDir, file), "utf8");
         const [isTemplate, namesShell] = [file.endsWith(".j2"), text.startsWith("#!")];
         if (isTemplate && !namesShell) continue;
-        const args = ["--severity=warning", "--format=gcc", `--exclude=${exempt[file] ?? ""}`, "-"];
+        const args = ["--severity=warning", "--format=gcc", "-"];
         const result = spawnSync(join(venv, "bin", "shellcheck"), namesShell ? args : ["--shell=bash", ...args], {
             input: isTemplate ? fillTemplate(text) : text,
             encoding: "utf8",

@@ -183,7 +183,7 @@ function notebookDefinition(
             HAPROXY_GROUP: group,
             // With a host name for each user, browsers keep the pages and cookies of users apart.
             [portLabel(0, "VHOST")]: notebookHostName(analysis, name),
-            // The service port has no TLS. Without TLS it stays: a new label would restart the JupyterLabs of released versions.
+            // The service port has no TLS.
             ...(analysis.tls && {
                 [portLabel(0, "PORT")]: NO_PORT,
                 [portLabel(0, "REDIRECT_TO_HTTPS")]: "true",

@@ -132,13 +132,12 @@ test("the Docker containerizer ignores the isolators, so they stay as they are",
     expect(agent.packages.filter(causesRestart)).toEqual([{ name: "mesos" }]);
 });
 
-test("Docker images bring their isolator and curl; a pool that lists the isolator stays as it was", () => {
+test("Docker images bring their isolator and curl, and a pool may list the isolator itself", () => {
     const agent = agentOf({ imageProviders: ["docker"] });
     expect(readFlags(agent.files, agentPaths.env)["isolation"]).toMatch(/disk\/du,docker\/runtime$/);
-    expect(agent.packages).toContainEqual({ name: "curl" });
+    expect(agent.packages).toContainEqual({ name: "curl", isTool: true });
     const listing = agentOf({ imageProviders: ["docker"], isolation: ["docker/runtime", "filesystem/linux"] });
     expect(readFlags(listing.files, agentPaths.env)["isolation"]).toBe("docker/runtime,filesystem/linux");
-    expect(listing.packages.filter(causesRestart)).toEqual([{ name: "mesos" }]);
 });
 
 test("agents may reserve their resources for the pool's default role, without which they cannot register", () => {
