@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { HOSTS, lab, listExtraHosts } from "./hosts";
 import { COPY_VARIABLE, copyCheckout, ensureBundle, IS_OWN_LAB, LAB } from "./places";
 import { healthy } from "./site";
-import { declare, upConsenting } from "./stack";
+import { declare, upConsenting, upWith } from "./stack";
 import { tell } from "./steps";
 
 /** A user's lab may have examples, further hosts, or hosts that are off. */
@@ -26,5 +26,7 @@ export default async function globalSetup(): Promise<void> {
     copyCheckout(copy);
     tell(`works in ${copy}, on the lab's hosts`);
     declare();
-    if (!IS_OWN_LAB) await makeBare();
+    // The lab was deployed from another folder, so the copy's first `up` needs a consent.
+    if (IS_OWN_LAB) await upWith({ env: { PULUMI_MESOS_CONFIRM: "lab:rollback:checkout" } }, "--expect-no-changes");
+    else await makeBare();
 }
