@@ -80,7 +80,10 @@ describeWithHaproxy("a load balancer that faces the network", () => {
 
     /** Writes the planned files of the load balancer into the folder. @param name of the certificate from the site's authority */
     async function installFiles(name: string): Promise<void> {
-        const own = await issue(name, plan.certificates?.servers[0]?.names ?? []);
+        const own = await issue(
+            name,
+            plan.certificates?.servers.find((one) => one.name === "balancer-bm1")?.names ?? [],
+        );
         const values = {
             "key-balancer-bm1": own.key,
             "certificate-balancer-bm1": own.certificate,
