@@ -6,9 +6,10 @@ import { HttpOpenStack } from "../../clients/openstack/client";
 import { formatCommand } from "../../common/commandText";
 import { UsageError, UserError } from "../../common/errors";
 import { ownConfigKey } from "../../site/deployed/record";
-import { adoptedCertificatesKey, formerAuthoritiesKey } from "../../site/plan/certificates";
+import { adoptedCertificatesKey, formerAuthoritiesKey, privateKeySecret } from "../../site/plan/certificates";
 import { executorKeySecret } from "../../site/plan/principals";
 import { listServices } from "../../site/plan/services";
+import type { SitePlan } from "../../site/plan/types";
 import { findSecretTraits } from "../../site/workloads/traits";
 import { holdMachines } from "../../stack/lock/hold";
 import type { StackState } from "../../stack/pulumiStack";
@@ -106,9 +107,31 @@ function requireSecretsOn(preferredHosts: readonly string[], contexts: Contexts)
             );
 }
 
+/** The first word of the names of a section's certificates, and a unit whose secrets show that its servers are installed. */
+const TLS_SECTIONS = [
+    { section: "zookeeper", kind: "zookeeper", unit: "mesos-master" },
+    { section: "masters", kind: "mesos", unit: "mesos-master" },
+    { section: "marathon", kind: "marathon", unit: "marathon" },
+    { section: "metronome", kind: "metronome", unit: "metronome" },
+] as const;
+
+/** Without a state, the next `up` would turn TLS on at once, and servers would refuse each other and their clients. */
+function refusePlainServers({ certificates }: SitePlan, found: FoundSecrets): void {
+    const units = new Set([...found.values()].flat().map(({ service }) => service));
+    const plain = TLS_SECTIONS.filter(({ kind, unit }) => {
+        const planned = certificates?.servers.filter(({ name }) => name.startsWith(`${kind}-`)) ?? [];
+        return units.has(unit) && planned.length > 0 && !planned.some(({ name }) => found.has(privateKeySecret(name)));
+    }).map(({ section }) => section);
+    if (plain.length > 0)
+        throw new UserError(
+            `nothing was changed: no host that answers has a certificate for ${plain.join(", ")}\n  fix: if they run in plain text, write \`tls: false\` in each of these sections, and turn TLS on later (docs/runbooks/tls.md)`,
+        );
+}
+
 /** Reads every secret from the hosts, or else from the stack file. */
 async function findSecrets({ site, stack, progress }: RescueContext, preferredHosts: readonly string[]) {
     const { found, errors } = await progress.runStep("secrets read from the hosts", () => readHostSecrets(site.plan));
+    refusePlainServers(site.plan, found);
     const names = site.plan.secrets.map(({ name }) => name);
     const { values, missing, conflicts, outdatedHosts } = selectSecrets(names, found, preferredHosts);
     const secrets = new Map(values);
