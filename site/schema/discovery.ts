@@ -54,7 +54,7 @@ export const loadBalancerSchema = z
             .min(0)
             .optional()
             .describe(
-                "Time for which open connections may continue after a reload of HAProxy, in seconds; 0 for no limit. Default: 0; a site that was deployed with 600 keeps that.",
+                "Time for which open connections may continue after a reload of HAProxy, in seconds; 0 for no limit. Default: 0.",
             ),
         maxConnections: integerField(
             "Maximum number of simultaneous connections. Each uses two file descriptors.",

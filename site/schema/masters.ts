@@ -15,7 +15,7 @@ import {
     zookeeperPath,
 } from "./values";
 
-/** Those of Mesos. The plan fills them in, because deployed masters may keep earlier ones. */
+/** Those of Mesos. */
 export const masterDefaults = { registryFetchTimeoutSec: 60, recoveryAgentRemovalLimitPercent: 100 } as const;
 
 export const mastersSchema = z

@@ -94,9 +94,7 @@ const schedulerFields = (
     logDefinitions: z
         .boolean()
         .optional()
-        .describe(
-            `Let ${title} write whole definitions to the journal, with their secrets. Default: false; a site that was deployed that way keeps true.`,
-        ),
+        .describe(`Let ${title} write whole definitions to the journal, with their secrets. Default: false.`),
     port: tcpPort(`of ${title}`, defaults.port),
     tls: tlsField(
         schedulerTlsSchema,
@@ -155,7 +153,7 @@ export const marathonSchema = z
             .boolean()
             .optional()
             .describe(
-                "Add `task_killing` to the features, so that tasks get no new requests while they stop. Only with `members`. Default: true; a site that was deployed without it keeps false.",
+                "Add `task_killing` to the features, so that tasks get no new requests while they stop. Only with `members`. Default: true.",
             ),
         defaultNetworkName: nonEmptyText(
             "Marathon's `--default_network_name`. Default: the server's own value.",
@@ -165,14 +163,14 @@ export const marathonSchema = z
             .enum(["keep", "rollBack"])
             .optional()
             .describe(
-                "What to do with a deployment that exceeds `timeoutSec`: let it continue, or return to the previous version. Default: `rollBack`; a site that was deployed with `keep` keeps that.",
+                "What to do with a deployment that exceeds `timeoutSec`: let it continue, or return to the previous version. Default: `rollBack`.",
             ),
         crashLoopSec: z
             .int()
             .min(0)
             .optional()
             .describe(
-                "With `rollBack`, an update is given up early when its tasks have kept failing for this many seconds and none is healthy; 0 waits for `timeoutSec`. Default: 60; a site that was deployed without this limit keeps 0.",
+                "With `rollBack`, an update is given up early when its tasks have kept failing for this many seconds and none is healthy; 0 waits for `timeoutSec`. Default: 60.",
             ),
         handOver: z
             .array(groupPath)

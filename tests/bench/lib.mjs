@@ -35,7 +35,7 @@ export function scratch(name) {
     return dir;
 }
 
-export const RELEASE = process.env.BENCH_AGAINST ?? "6d63fc8";
+export const RELEASE = process.env.BENCH_AGAINST ?? "c46d03b7";
 const releases = [];
 
 /** Builds the commit to compare with. @returns its own version of this module */

@@ -19,12 +19,12 @@ import {
     useSiteOf,
 } from "./support/releasedSite";
 
-const LAST_RELEASE = "6d63fc8";
+const LAST_RELEASE = "c46d03b7";
 const PUBLISHER = QUORUM[1];
 const WAIT = { timeoutSec: 300, everyMs: 2000 };
 
 /** Follows the tags of `greeting`, and compares the output of each with that of the release before it. */
-function describeSections(campaignFields: object = {}): object {
+function describeSections(): object {
     const scratch = baseSite();
     addBuilds(scratch);
     const { builds } = scratch["workloads"] as { builds: { releases: { good: object } } };
@@ -36,7 +36,6 @@ function describeSections(campaignFields: object = {}): object {
     const resources = { memMiB: 20, diskMiB: 20 };
     const workloads = {
         ...HELD_PRODUCTION.workloads,
-        productions: { pilot: { ...HELD_PRODUCTION.workloads.productions.pilot, ...campaignFields } },
         builds: {
             ...builds,
             releases: { tagged: { ...builds.releases.good, qa: undefined, follow, waitFor: ["physics"] } },
@@ -53,7 +52,6 @@ function describeSections(campaignFields: object = {}): object {
         },
         validations: {
             physics: {
-                ...campaignFields,
                 host: AGENTS[0],
                 statusPort: 9181,
                 port: 9124,
@@ -155,5 +153,5 @@ describeOnHosts(`a site of ${LAST_RELEASE}`, () => {
         expectSettled(site);
     });
 
-    testLaterChanges(site, describeSections({ ownWorkers: true }));
+    testLaterChanges(site);
 });

@@ -61,7 +61,7 @@ function testClients(release: string): void {
         await expectUpgradeUnnoticed(site);
         expectSettled(site);
     });
-    testLaterChanges(site, SERVING);
+    testLaterChanges(site);
 }
 
 const sites = [

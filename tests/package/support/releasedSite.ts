@@ -8,6 +8,7 @@ import { addressOf, AGENTS, HOSTS, lab, on, QUORUM } from "../../e2e/support/hos
 import { BALANCERS, defineApp, NAME_SERVERS } from "../../e2e/support/redundantSite";
 import { baseSite, type Site } from "../../e2e/support/stack";
 import { eventually, tell } from "../../e2e/support/steps";
+import { addLines, readChoices } from "../../support/keepingLines";
 import { canMakeHosts, makeFolder, mesos, pack, root, run, startMesos } from "./installed";
 
 export const UP = ["up", "--yes", "--skip-preview", "--non-interactive"];
@@ -32,17 +33,25 @@ function declareSite(site: string, sections: object): void {
     const frameworks = Object.entries(all["frameworks"] as Record<string, object>).map(
         ([principal, framework]) => [principal, { users: ["nobody"], ...framework }] as const,
     );
-    const declaration = { ...all, frameworks: Object.fromEntries(frameworks) };
+    // The lab's values of these two are new in 2.0.
+    const declaration = { ...all, frameworks: Object.fromEntries(frameworks), firewall: undefined, backup: undefined };
     const file = join(site, "Pulumi.live.yaml");
     const [salt = ""] = /^encryptionsalt: .*\n/m.exec(readFileSync(file, "utf8")) ?? [];
     writeFileSync(file, salt + stringify({ config: { "pulumi-mesos:site": declaration } }));
+}
+
+/** Those that a preview asks for. */
+async function addKeepingLines(site: string): Promise<void> {
+    const text = await startMesos(site, "preview", "--color", "never").catch(String);
+    const file = join(site, "Pulumi.live.yaml");
+    writeFileSync(file, addLines(readFileSync(file, "utf8"), readChoices(text)));
 }
 
 const writeApp = (site: string, name: string, app: object): void =>
     writeFileSync(join(site, "work", `${name}.json`), JSON.stringify(app));
 
 /**
- * Before the tests, the release deploys the site, and today's package is installed.
+ * Before the tests, the release deploys the site, today's package is installed, and the stack file gets its keeping lines.
  * @param steps `prepare` runs on the empty hosts, and `use` on the deployed site, before the upgrade
  * @returns the site's folder
  */
@@ -65,6 +74,7 @@ export function useSiteOf(
         mesos(site, ...UP);
         await steps.use?.(site);
         run(site, "npm", "install", pack());
+        await addKeepingLines(site);
     });
     afterAll(() => {
         mesos(site, "stack", "rm", "live", "--force", "--yes");
@@ -108,31 +118,7 @@ export const SERVING = { loadBalancer: { hosts: BALANCERS }, discovery: { hosts:
 export const SERVED_APPS = { web: defineApp("web", "1"), steady: defineApp("steady", "1") };
 
 /** What follows the upgrade of a site with {@link SERVING}. */
-export function testLaterChanges(site: string, sections: object): void {
-    test("the move to today's defaults, which restarts no task", async () => {
-        const before = await listProcesses();
-        declareSite(site, {
-            ...sections,
-            masters: { ...baseSite().masters, recoveryAgentRemovalLimitPercent: 100, registryFetchTimeoutSec: 60 },
-            marathon: {
-                ...marathon,
-                onFailure: "rollBack",
-                crashLoopSec: 60,
-                taskKilling: true,
-                logDefinitions: false,
-                settings: {
-                    scale_apps_interval: 15_000,
-                    launch_queue_request_timeout: 30_000,
-                    leader_proxy_read_timeout: 30_000,
-                },
-            },
-            metronome: { ...metronome, logDefinitions: false },
-            loadBalancer: { hosts: BALANCERS, drainSec: 0 },
-        });
-        await expectUnnoticed("1", async () => expect(await startMesos(site, ...UP)).not.toContain("DEFAULT_KEPT"));
-        expect(await listProcesses()).toEqual(before);
-    });
-
+export function testLaterChanges(site: string): void {
     test("the first update of an app that the release has started", async () => {
         writeApp(site, "web", defineApp("web", "2"));
         await expectUnnoticed("2", () => startMesos(site, ...UP));
