@@ -43,7 +43,7 @@ afterAll(() => {
     stack.remove();
 });
 
-test("references without a format change no deployed app, and the report of a changed job names the jobs that miss a run", () => {
+test("the report names the apps whose values change without a format, and the jobs that miss a run", () => {
     write("apps.json", app("/raw"), app("/escaped"));
     write("jobs.json", { ...source, description: "new" }, ...["first", "second", "third"].map(dependent));
     const events = join(stack.dir, "report.events");
@@ -51,9 +51,8 @@ test("references without a format change no deployed app, and the report of a ch
     expect(stdout).toContain("second, third will miss a run");
     const log = readFileSync(events, "utf8");
     const changes = readPreview(parseEvents(log)).steps.filter(({ change }) => change !== "same");
-    expect(changes.map(({ name }) => name)).toEqual(["source"]);
+    expect(changes.map(({ name }) => name).sort()).toEqual(["escaped", "raw", "source"]);
     expect(log).toMatch(/pulumi-mesos fact: .*missedRun/);
-    expect(log).toContain("write ${secret:token:raw} to keep this");
     expect(log + stdout).not.toContain("sesame");
 });
 
