@@ -122,8 +122,10 @@ class Engine:
         self.addresses: Dict[str, str] = {}
         self.lacks_tls = "tls" in settings and not admission.can_encrypt()
         if self.lacks_tls and settings["tls"] == "required":
-            sys.exit("this CCTools cannot encrypt; in workloads.workQueue, name 7.4 or later as `cctools`, "
-                     "or accept plain text with `tls: false`")
+            sys.exit(
+                "this CCTools cannot encrypt; in workloads.workQueue, name 7.4 or later as `cctools`, "
+                "or accept plain text with `tls: false`"
+            )
         self._feature = admission.derive_feature(settings["passwordFile"]) if settings.get("isPrivate") else None
 
     def _open(self) -> None:
