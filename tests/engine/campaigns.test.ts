@@ -1,6 +1,7 @@
 /** A campaign's token, and previews of its changes. The fake plugin's campaigns always run two jobs. */
 import { parseExport } from "../../clients/pulumiState";
 import type { Report } from "../../operations/report/report";
+import { toUserUrl } from "../../programs/pages/settings";
 import { planStack } from "../../stack/location";
 import { withPlace } from "../../stack/placedSite";
 import { LAB, type Site, Stack } from "./stack";
@@ -73,5 +74,8 @@ test("a campaign in a file of its own gets free ports, and the verbs find them i
         location,
         parseExport(stack.pulumi("stack", "export", "-s", "test").text),
     );
-    expect(plan.workloads.campaigns.map(({ url }) => url)).toEqual([page, before["production/mc"]]);
+    expect(plan.workloads.campaigns.map(({ url }) => toUserUrl(url, plan.pages?.userUrls))).toEqual([
+        page,
+        before["production/mc"],
+    ]);
 });

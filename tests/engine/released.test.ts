@@ -6,6 +6,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, write
 import { join } from "node:path";
 import { decryptWith } from "../../clients/age";
 import { parseExport } from "../../clients/pulumiState";
+import { asObject } from "../../common/json";
 import { readNodes } from "../../operations/rescue/archive";
 import { version } from "../../package.json";
 import { nameOf } from "../../provider/urn";
@@ -56,9 +57,10 @@ class ReleasedSite {
         const { deployment } = JSON.parse(text) as { deployment: object };
         const checkpoint = { stack: `organization/${project}/${name}`, latest: deployment };
         writeFileSync(join(stacks, `${name}.json`), JSON.stringify({ version: 3, checkpoint }));
-        // A preview refuses to restart masters that have lost their registry.
-        const directories = { "/var/lib/mesos/master": { mode: "0755", owner: "root", group: "root" } };
-        for (const { host } of listDeployedServices(resources, "mesosMaster"))
+        // A preview refuses to restart masters or a single ZooKeeper that have lost their data.
+        const servers = ["zookeeper", "mesosMaster"].flatMap((kind) => listDeployedServices(resources, kind));
+        const directories = Object.fromEntries(servers.flatMap((one) => Object.entries(asObject(one["directories"]))));
+        for (const { host } of servers)
             writeFileSync(
                 join(hosts, `${host as string}.json`),
                 JSON.stringify({ files: {}, directories, units: {}, packages: [], users: [] }),

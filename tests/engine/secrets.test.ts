@@ -6,8 +6,9 @@ const before = readLabSecrets();
 let stack: Stack;
 
 const declare = (changes: Site): void => stack.declare(labWith(changes));
-const listUnchanged = (now: Record<string, string>): string[] =>
-    Object.keys(before).filter((name) => now[name] === before[name]);
+/** Private keys belong to `certificates`, which has a generation of its own. */
+const passwords = Object.keys(before).filter((name) => before[name]?.includes("PRIVATE KEY") === false);
+const listUnchanged = (now: Record<string, string>): string[] => passwords.filter((name) => now[name] === before[name]);
 
 beforeEach(() => (stack = Stack.deployedLab()));
 afterEach(() => stack.remove());
@@ -55,7 +56,7 @@ test("the executors' key alone drains the agents; together with the agents' own 
     });
     declare({ secrets: { generations: { "executor-key": 2 } } });
     stack.deploy();
-    expect(listUnchanged(stack.readSecrets())).toEqual(Object.keys(before).filter((name) => name !== "executor-key"));
+    expect(listUnchanged(stack.readSecrets())).toEqual(passwords.filter((name) => name !== "executor-key"));
     const drains = stack.done().filter((line) => line.startsWith("drain"));
     expect(drains.sort()).toEqual(["drain S-bm4", "drain S-bm5", "drain S-bm6"]);
 });

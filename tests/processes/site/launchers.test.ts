@@ -32,6 +32,7 @@ function install(password: string): void {
         "principal-marathon": password,
         "marathon-zookeeper": `${password}zk`,
         "marathon-http": `web${password}`,
+        "marathon-keystore": `${password}store`,
     };
     writeFileSync(list, fillSecrets(textOf(serversOf("marathon"), path), secrets));
     writeFileSync(script, textOf(serversOf("marathon"), launcherPath("marathon")).replaceAll(path, list), {
@@ -43,7 +44,9 @@ const launch = (...command: string[]) => spawnSync("bash", [script, ...command],
 
 test.each(["marathon", "metronome", "mesos-dns"])("%s starts through a launcher that knows all its secrets", (name) => {
     const files = serversOf(name)[0]?.files ?? {};
-    const secrets = [...new Set(Object.values(files).flatMap((file) => file.secrets))].sort();
+    // The server gets only the paths of private keys.
+    const texts = Object.entries(files).filter(([path]) => !path.endsWith("-key.pem"));
+    const secrets = [...new Set(texts.flatMap(([, file]) => file.secrets))].sort();
     expect(files[`/etc/systemd/system/${name}.service`]?.content).toContain(`\nExecStart=${launcherPath(name)} /`);
     expect(files[`/etc/${name}/masked-secrets`]).toMatchObject({ secrets, mode: "0600", owner: name });
 });

@@ -111,17 +111,30 @@ test("every secret of a site can be read from the files of the plan", () => {
     const planned = planSite(config);
     if ("issues" in planned) throw new Error(JSON.stringify(planned.issues));
     const { plan } = planned;
-    const values = Object.fromEntries(plan.secrets.map(({ name }, index) => [name, `Value${index}x`]));
     const files = [
         ...plan.zookeeper.members,
         ...plan.masters.members,
         ...plan.schedulers.flatMap(({ members }) => members),
         ...plan.pools.flatMap(({ agents }) => agents),
     ].flatMap((spec) => Object.values(spec.files));
+    const names = [
+        ...plan.secrets.map(({ name }) => name),
+        ...files.flatMap((file) => [...file.secrets, ...(file.values ?? [])]),
+    ];
+    const pem = (label: string, text: string): string => `-----BEGIN ${label}-----\n${text}\n-----END ${label}-----\n`;
+    const valueOf = (name: string, text: string): string => {
+        if (name.startsWith("key-")) return pem("PRIVATE KEY", text);
+        return /^(certificate-|authorities)/.test(name) ? pem("CERTIFICATE", text) : text;
+    };
+    const values = Object.fromEntries(names.map((name, index) => [name, valueOf(name, `Value${index}x`)]));
     const extracted: Record<string, string> = {};
     for (const { content } of files)
         Object.assign(extracted, Object.fromEntries(extractSecrets(content, fillSecrets(content, values))));
-    expect(extracted).toEqual(values);
+    const trim = (texts: Record<string, string>) =>
+        Object.entries(texts)
+            .map(([name, text]) => [name, text.trim()])
+            .sort();
+    expect(trim(extracted)).toEqual(trim(values));
 });
 
 test("the data of each part is where the stack file puts it", () => {
