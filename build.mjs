@@ -8,6 +8,7 @@
 //   bin/verbs/*.js                      the code of the verbs; the tree loads only that of the verb that runs
 //   bin/engineRunner.js                 runs Pulumi on a stack, for toolchain/pulumi.mjs and the lab
 //   bin/programRunner.js                runs a program of the user's without the engine, for check, plan, restore and adopt
+//   bin/generate.js                     writes the stack file's schema and the reference pages (npm run generated)
 //   bin/schema.js                       writes the plugin's package schema (npm run generated)
 //   bin/setup.js                        runs a script of `setup` on a host; the plugin `command` starts it
 //   bin/pruneBucket.js                  removes old copies of the state from an S3 backend
@@ -95,11 +96,11 @@ export const bundles = {
         external: ["@pulumi/pulumi", "@pulumi/pulumi/*", "@pulumi/command", "@pulumi/openstack"],
     },
     "bin/pulumi-mesos.js": { entry: "cli/main.ts", ...lean, plugins: [lazyVerbs] },
+    "bin/generate.js": { entry: "cli/generate.ts", ...lean, plugins: [lazyVerbs] },
     "bin/verbs/autoscale.js": { entry: "cli/autoscale/cli.ts", ...verb },
     "bin/verbs/build.js": { entry: "cli/build/cli.ts", ...verb },
     "bin/verbs/capture.js": { entry: "cli/capture/command.ts", ...verb },
     "bin/verbs/ci.js": { entry: "cli/ci/command.ts", ...verb },
-    "bin/verbs/comment.js": { entry: "cli/report/comment.ts", ...verb },
     "bin/verbs/demo.js": { entry: "cli/demo/cli.ts", ...verb },
     "bin/verbs/discard.js": { entry: "cli/rescue/discard.ts", ...verb },
     "bin/verbs/engine.js": { entry: "cli/passThrough.ts", ...verb },

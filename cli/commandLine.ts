@@ -17,10 +17,10 @@ export function hasColors(): boolean {
 }
 
 /**
- * Names the options that were given, but have no effect. They are not refused, because scripts may pass the same ones to several verbs.
+ * Names the options of a verb that were given, but have no effect on the thing that it works on.
  *
  * @param values of these options, by name
- * @param where for example "on backup list"
+ * @param where for example "on a picture"
  */
 export function warnOfUnusedOptions(values: Readonly<Record<string, unknown>>, where: string): void {
     for (const [name, value] of Object.entries(values)) {

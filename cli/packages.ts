@@ -7,7 +7,6 @@ const declarePackages = () =>
         summary: "build packages of the workloads' programs",
         description:
             "Builds Debian packages of the workloads' programs, and prints their paths. A site does not need them: up copies the programs.",
-        ignoresExtraArguments: true,
     })
         .option("--rpm", "also build RPM packages, except for aliBuild and mesos-analysis-env")
         .option(

@@ -16,11 +16,11 @@ import { logsVerb } from "./logs/verb";
 import { packagesVerb } from "./packages";
 import { pinVerb } from "./pin/verb";
 import { rebootVerb } from "./reboot/verb";
-import { commentVerb, reportVerb } from "./report/verb";
-import { adoptVerb, backupVerb, rescueVerb, restoreVerb } from "./rescue/verb";
+import { reportVerb } from "./report/verb";
+import { adoptVerb, backupVerb, restoreVerb } from "./rescue/verb";
 import { restartVerb } from "./restart/verb";
 import { runVerb } from "./run/verb";
-import { checkVerb, pictureVerb, planVerb, siteVerb } from "./site/verb";
+import { checkVerb, pictureVerb, planVerb } from "./site/verb";
 import { sshVerb } from "./ssh/verb";
 import { statusVerb } from "./status/verb";
 import { tasksVerb } from "./tasks/verb";
@@ -87,10 +87,6 @@ export function createTree(): Verb {
         ...otherPulumiVerbs(),
         new PassingVerb("help", "", showHelp),
         new PassingVerb("version", "", printVersion),
-        // The npm scripts of these names run them.
-        siteVerb(root),
-        rescueVerb(),
-        commentVerb(),
     ];
     for (const verb of unlisted) root.addCommand(verb, { hidden: true });
     root.usage("VERB [options]").version(PULUMI_MESOS_VERSION, "--version", "show the version, and which engine runs");

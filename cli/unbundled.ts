@@ -5,17 +5,8 @@ import { cwdOption, Verb, type VerbDetails } from "./verb";
 
 export const exitStatuses = { 0: "success", 1: "a step has failed" };
 
-/** @param details `ignoredOptions` gets `--color`: these verbs print no colors of their own */
-export const unbundledVerb = (
-    name: string,
-    { ignoredOptions = [], ...details }: Omit<VerbDetails, "exitStatuses"> & Partial<VerbDetails>,
-) =>
-    new Verb(name, {
-        exitStatuses,
-        errorStatus: 1,
-        ...details,
-        ignoredOptions: [...ignoredOptions, "--color <WHEN>"],
-    }).addOption(cwdOption());
+export const unbundledVerb = (name: string, details: Omit<VerbDetails, "exitStatuses"> & Partial<VerbDetails>) =>
+    new Verb(name, { exitStatuses, errorStatus: 1, hasColors: false, ...details }).addOption(cwdOption());
 
 /** Runs `work` in the folder of `--cwd`. Its result, if any, is the exit status. */
 export async function runIn({ cwd }: { readonly cwd?: string }, work: () => Promise<unknown>): Promise<void> {

@@ -9,7 +9,7 @@ import {
 } from "@commander-js/extra-typings";
 import { isUsageError } from "../common/errors";
 import { suggestName } from "../common/nearest";
-import { setColors, warnOfUnusedOptions } from "./commandLine";
+import { setColors } from "./commandLine";
 import type { FindChange } from "./siteChange";
 
 export type ExitStatuses = Readonly<Record<number, string>>;
@@ -25,12 +25,8 @@ export interface VerbDetails {
     readonly changesSite?: FindChange | false;
     /** The status when the action throws anything but a usage error. @default 3 */
     readonly errorStatus?: number;
-    /** Flags that released versions accepted, as for `option`. They have no effect but a warning, and the help omits them. */
-    readonly ignoredOptions?: readonly string[];
-    /** Ends that warning. @default - "on" and the verb */
-    readonly ignoredWhere?: string;
-    /** Arguments too many get a warning instead of an error, because released versions accepted them. @default false */
-    readonly ignoresExtraArguments?: boolean;
+    /** Whether it takes `--color`. @default true */
+    readonly hasColors?: boolean;
     /** Whatever follows the first argument is an argument too, even if it starts with a dash. @default false */
     readonly hasTrailingCommand?: boolean;
 }
@@ -49,7 +45,6 @@ const onlyVerbs = (commands: readonly unknown[]): Verb[] => commands.filter((com
 
 export class Verb extends Command {
     public readonly exitStatuses: ExitStatuses;
-    private readonly ignored: readonly Option[];
     private hasAction = false;
 
     public constructor(
@@ -57,10 +52,8 @@ export class Verb extends Command {
         private readonly details: VerbDetails,
     ) {
         super(name);
-        const { summary, description, exitStatuses, ignoredOptions = [] } = details;
+        const { summary, description, exitStatuses } = details;
         this.exitStatuses = { 2: "wrong usage", ...exitStatuses };
-        this.ignored = ignoredOptions.map((flags) => new Option(flags).hideHelp());
-        for (const option of this.ignored) this.addOption(option);
         this.summary(summary)
             .description(description ?? `${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`)
             .helpOption("-h, --help", "show this help")
@@ -68,7 +61,6 @@ export class Verb extends Command {
             .configureHelp({ subcommandTerm: (verb) => verb.name() })
             .enablePositionalOptions()
             .passThroughOptions(details.hasTrailingCommand ?? false)
-            .allowExcessArguments(details.ignoresExtraArguments ?? false)
             .exitOverride();
     }
 
@@ -171,12 +163,11 @@ export class Verb extends Command {
     /** Adds `--color`. The action sets `process.exitCode`; what it throws is printed. */
     public override action(run: (this: this, options: NoOptions, verb: this) => void | Promise<void>): this {
         this.hasAction = true;
-        const hasColors = !this.ignored.some(({ long }) => long === "--color");
+        const { hasColors = true } = this.details;
         if (hasColors) this.addOption(colorOption());
         return super.action(async (...args) => {
             try {
                 if (hasColors) setColors(this.getOptionValue("color"));
-                this.warnOfIgnored();
                 await this.runUnderLock(async () => run.apply(this, args));
             } catch (error) {
                 if (isUsageError(error)) this.error(error.message);
@@ -192,17 +183,6 @@ export class Verb extends Command {
         if (!change) return action();
         const { runLocked } = await import("./lock/command");
         await runLocked(this.path.slice(1).join(" "), change, action);
-    }
-
-    private warnOfIgnored(): void {
-        const where = this.details.ignoredWhere ?? `on ${this.path.slice(1).join(" ")}`;
-        const values = this.ignored.map(
-            (option) => [option.name(), this.getOptionValue(option.attributeName())] as const,
-        );
-        warnOfUnusedOptions(Object.fromEntries(values), where);
-        if (this.details.ignoresExtraArguments !== true) return;
-        for (const arg of this.args.slice(this.registeredArguments.length))
-            process.stderr.write(`warning: "${arg}" has no effect ${where}\n`);
     }
 }
 

@@ -4,7 +4,6 @@ import { spawn } from "node:child_process";
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { runVerbIfMain } from "../toolchain/command.mjs";
 import { ensurePackages } from "../toolchain/debian.mjs";
 import { withLock } from "../toolchain/lock.mjs";
 import { commandLine, signal } from "../toolchain/processes.mjs";
@@ -271,5 +270,3 @@ export const verbs = {
   ssh: logIn,
   change,
 };
-
-runVerbIfMain(import.meta.url, ["lab", "host"]);

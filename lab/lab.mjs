@@ -4,7 +4,6 @@ import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { runVerbIfMain } from "../toolchain/command.mjs";
 import { ensurePackages } from "../toolchain/debian.mjs";
 import { ensureEngine, hasEngine } from "../toolchain/engine.mjs";
 import { runCommandLine } from "../toolchain/command.mjs";
@@ -168,5 +167,3 @@ const inSiteDir = (verb) => (options) => {
 
 /** What cli/lab/verb.ts calls. Each returns the exit status. */
 export const verbs = { up: inSiteDir(up), status: inSiteDir(status), down: inSiteDir(down) };
-
-runVerbIfMain(import.meta.url, ["lab"]);

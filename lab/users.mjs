@@ -29,6 +29,6 @@ export function refuseShared(settings) {
   if (labs.length === 0) return;
   throw new Failure(
     `nothing was removed: tree, packages and caches are used by ${labs.length === 1 ? "another lab" : `${labs.length} other labs`}: ${labs.join(", ")}. ` +
-      `Run this without --all, or remove the other labs first (PULUMI_MESOS_LAB=${labs[0]} node lab/lab.mjs down)`,
+      `Run this without --all, or remove the other labs first (PULUMI_MESOS_LAB=${labs[0]} npx pulumi-mesos lab down)`,
   );
 }

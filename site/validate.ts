@@ -129,7 +129,7 @@ function isSameOrInside(a: string, b: string): boolean {
 
 /**
  * Sorts the keys of every map. The engine passes maps on in alphabetical order, and the site tools in that of the file. Plans
- * must not depend on it, or a preview would show other lines than `site plan`.
+ * must not depend on it, or a preview would show other lines than `plan`.
  */
 function sortKeys(config: unknown): unknown {
     if (Array.isArray(config)) return config.map(sortKeys);

@@ -2,7 +2,6 @@
 import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { runVerbIfMain } from "./command.mjs";
 import { packTree } from "./debian.mjs";
 import { cacheDir, digest, isCheckout, packageVersion, projectDir } from "./places.mjs";
 import { ensureModules } from "./project.mjs";
@@ -99,5 +98,3 @@ export async function buildPackages({ rpm, analysis, requirements }) {
   if (rpm) for (const file of portable) files.push(await convertToRpm(file, dir));
   files.forEach((file) => console.log(file));
 }
-
-runVerbIfMain(import.meta.url, ["packages"]);

@@ -16,9 +16,6 @@ const ACTIONS = {
     "free-disk": "free that disk again",
 };
 
-/** Released versions accepted each of these on all verbs here. */
-const RELEASED_FLAGS = ["--purge", "--all", "--json", "--disk <SIZE>", "--os <SYSTEM>"];
-
 interface HostOptions {
     readonly disk?: string;
     readonly os?: string;
@@ -47,14 +44,8 @@ function runOnHosts(
     });
 }
 
-/** @param own those of the released flags that have an effect on this verb */
-const declareVerb = (name: string, summary: string, own: readonly string[] = [], details: Partial<VerbDetails> = {}) =>
-    unbundledVerb(name, {
-        summary,
-        ignoredOptions: RELEASED_FLAGS.filter((flags) => !own.includes(flags)),
-        ignoresExtraArguments: true,
-        ...details,
-    }).option("--hybrid", "work on the hosts beside the lab's OpenStack");
+const declareVerb = (name: string, summary: string, details: Partial<VerbDetails> = {}) =>
+    unbundledVerb(name, { summary, ...details }).option("--hybrid", "work on the hosts beside the lab's OpenStack");
 
 const upVerb = () =>
     declareVerb("up", "create and start hosts")
@@ -62,18 +53,18 @@ const upVerb = () =>
         .action((count, options) => runOnHosts(options, (hosts) => hosts.up(count)));
 
 const downVerb = () =>
-    declareVerb("down", "stop all hosts", ["--purge", "--all"])
+    declareVerb("down", "stop all hosts")
         .option("--purge", "also delete their disks")
         .option("--all", "also delete their disks, the base tree and the packages")
         .action((options) => runOnHosts(options, (hosts) => hosts.down(options)));
 
 const listVerb = () =>
-    declareVerb("list", "list the hosts", ["--json"])
+    declareVerb("list", "list the hosts")
         .option("--json", "print JSON")
         .action((options) => runOnHosts(options, (hosts) => hosts.list(options)));
 
 const addVerb = () =>
-    declareVerb("add", "create and start a host", ["--disk <SIZE>", "--os <SYSTEM>"])
+    declareVerb("add", "create and start a host")
         .argument("<NAME>", "the host, for example bm7")
         .option("--disk <SIZE>", "give it a disk of its own, for example 300M")
         .option("--os <SYSTEM>", "its operating system, for example debian13, ubuntu22 or el9; lab/README.md lists all")
@@ -88,10 +79,9 @@ const powerOnVerb = () =>
         .action((name, options) => runOnHosts(options, (hosts) => hosts.change("power-on", name, options)));
 
 const sshVerb = () =>
-    declareVerb("ssh", "log in to a host, or run a command there", [], {
+    declareVerb("ssh", "log in to a host, or run a command there", {
         description: "Logs in to a host, or runs a command there. The exit status of that command is passed on.",
         exitStatuses: { 0: "success", 1: "there is no such host", 255: "SSH could not connect" },
-        ignoresExtraArguments: false,
         hasTrailingCommand: true,
     })
         .argument("<NAME>", "the host")

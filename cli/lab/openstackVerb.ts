@@ -17,30 +17,23 @@ interface Cloud {
 const runOnCloud = (options: { readonly cwd?: string }, work: (cloud: Cloud) => Promise<unknown>): Promise<void> =>
     runIn(options, async () => work((await importModule<{ verbs: Cloud }>("lab/openstack/openstack.mjs")).verbs));
 
-/** Released versions accepted `--wipe` and `--json` on all verbs here. */
 const declareVerb = (name: string, summary: string, details: Partial<VerbDetails> = {}) =>
-    unbundledVerb(name, { summary, ignoredOptions: ["--wipe", "--json"], ...details });
+    unbundledVerb(name, { summary, ...details });
 
 const upVerb = (name: string, summary: string) =>
     declareVerb(name, summary, {
         description:
             "Runs an OpenStack on this machine: creates what is missing, and starts all services and the registered hosts of the hybrid site.",
-        ignoresExtraArguments: true,
     }).action((options) => runOnCloud(options, (cloud) => cloud.up()));
 
 const downVerb = () =>
-    declareVerb("down", "stop everything, and remove the registered hosts", {
-        ignoredOptions: ["--json"],
-        ignoresExtraArguments: true,
-    })
+    declareVerb("down", "stop everything, and remove the registered hosts")
         .option("--wipe", "also delete databases, instances and volumes")
         .action((options) => runOnCloud(options, (cloud) => cloud.down(options)));
 
 const statusVerb = () =>
     declareVerb("status", "show services, their memory, and problems", {
         exitStatuses: { 0: "the cloud is healthy", 1: "it has a problem, or is down" },
-        ignoredOptions: ["--wipe"],
-        ignoresExtraArguments: true,
     })
         .option("--json", "print JSON")
         .action((options) => runOnCloud(options, (cloud) => cloud.status(options)));

@@ -43,7 +43,6 @@ const upVerb = (name: string, summary: string) =>
         description:
             "Runs a whole site on this machine: creates what is missing, runs pulumi up and shows the status. A new lab runs a web app, a scheduled job and a Monte Carlo production.",
         exitStatuses: { 0: "the site is healthy", 1: "a step has failed, or the site has a problem" },
-        ignoredOptions: ["--json", "--all"],
     })
         .option("--bare", "start a new lab without work: only ZooKeeper, masters and agents")
         .addOption(exampleOption())
@@ -53,13 +52,12 @@ const statusVerb = () =>
     unbundledVerb("status", {
         summary: "show the status of the lab's site",
         exitStatuses: { 0: "the site is healthy", 1: "it has a problem, or is not up" },
-        ignoredOptions: ["--all"],
     })
         .option("--json", "print JSON")
         .action((options) => runIn(options, async () => (await importLab()).status(options)));
 
 const downVerb = () =>
-    unbundledVerb("down", { summary: "remove the site and its hosts", ignoredOptions: ["--json"] })
+    unbundledVerb("down", { summary: "remove the site and its hosts" })
         .option("--all", "also remove the caches")
         .action((options) => runIn(options, async () => (await importLab()).down(options)));
 

@@ -1,9 +1,9 @@
-/** The verbs for pipelines. */
+/** `pulumi-mesos report` */
 import { Option } from "@commander-js/extra-typings";
 import { dangerKinds } from "../../operations/report/dangers/danger";
 import { defaultMaxBytes } from "../../operations/report/pageSize";
 import { policyWords } from "../../operations/report/policy";
-import { collect, type OptionsOf, stackVerb, Verb } from "../verb";
+import { collect, type OptionsOf, stackVerb } from "../verb";
 
 const declareReport = () =>
     stackVerb("report", {
@@ -55,24 +55,3 @@ export const reportVerb = () =>
         const { writeReport } = await import("./cli");
         process.exitCode = await writeReport(options);
     });
-
-/** `npm run comment` */
-export const commentVerb = () =>
-    new Verb("comment", {
-        summary: "put a page into the pull or merge request of this pipeline",
-        description: `Puts a page into the pull or merge request of this pipeline. Each stack has one comment, which is edited in place.
-
-On GitHub it needs GITHUB_TOKEN (pull-requests: write), GITHUB_REPOSITORY and the event that the workflow runs for. On GitLab it needs GITLAB_TOKEN (a project's token with the scope api), CI_API_V4_URL, CI_PROJECT_ID and CI_MERGE_REQUEST_IID.`,
-        exitStatuses: {
-            0: "success",
-            2: "wrong usage, or a variable is missing",
-            3: "the page cannot be read, or the server refused the comment or did not answer",
-        },
-    })
-        .requiredOption("-s, --stack <NAME>", "the stack that the page is about")
-        .requiredOption("--markdown <FILE>", "the page; - is standard input")
-        .option("--pull <NUMBER>", "the pull or merge request; default: that of the pipeline")
-        .action(async ({ stack, markdown, pull }) => {
-            const { commentWithFile } = await import("./comment");
-            await commentWithFile(stack, markdown, pull);
-        });

@@ -2,7 +2,7 @@
 import { Option } from "@commander-js/extra-typings";
 import type { RescueOptions } from "../../operations/rescue/call";
 import { changesStack, type FindChange } from "../siteChange";
-import { clusterOption, collect, type ExitStatuses, stackVerb, Verb } from "../verb";
+import { clusterOption, collect, type ExitStatuses, stackVerb } from "../verb";
 import type { RescueCommand } from "./cli";
 
 const LOCATION = "a folder, ssh://user@host/folder or s3://bucket/folder; default: backup.to in the stack file";
@@ -29,9 +29,6 @@ const asOnOption = () =>
 
 const readOptions = () => [identityOption(), fromOption(), backupOption(), acceptOldOption()];
 
-/** Released versions accepted each of these on all verbs here. */
-const RELEASED_FLAGS = [...readOptions(), survivorOption(), replaceOption(), asOnOption()].map(({ flags }) => flags);
-
 const CHANGES: Readonly<Record<RescueCommand, FindChange | false>> = {
     // It must not copy half a change, nor remove programs that another backup has just stored.
     backup: changesStack({ unless: "check", isRoutine: true }),
@@ -45,23 +42,19 @@ const CHANGES: Readonly<Record<RescueCommand, FindChange | false>> = {
 };
 
 interface Declaration {
-    /** As the user types it. */
-    readonly title: string;
     readonly summary: string;
     readonly description?: string;
     readonly options: readonly Option<string, unknown, unknown, unknown>[];
     readonly exitStatuses: ExitStatuses;
 }
 
-function declareVerb(command: RescueCommand, { title, summary, description, options, exitStatuses }: Declaration) {
+function declareVerb(command: RescueCommand, { summary, description, options, exitStatuses }: Declaration) {
     const verb = stackVerb(command, {
         summary,
         description,
         changesSite: CHANGES[command],
         exitStatuses,
         errorStatus: 1,
-        ignoredOptions: RELEASED_FLAGS.filter((flags) => !options.some((option) => option.flags === flags)),
-        ignoredWhere: `on ${title}`,
     });
     for (const option of options) verb.addOption(option);
     return verb.action(async (values: RescueOptions) => {
@@ -72,37 +65,29 @@ function declareVerb(command: RescueCommand, { title, summary, description, opti
 
 const createVerb = () =>
     declareVerb("backup", {
-        title: "backup",
-        summary: "create a backup and verify it",
-        options: [
-            new Option("--to <LOCATION>", LOCATION).conflicts("from"),
-            new Option("--from <LOCATION>", "the same as --to"),
-            clusterOption(),
-            checkOption(),
-        ],
+        summary: "back up the site; also: backup list, backup inspect",
+        description: "Creates a backup and verifies it.",
+        options: [new Option("--to <LOCATION>", LOCATION), clusterOption(), checkOption()],
         exitStatuses: { 0: "the backup is stored, and all checks passed", 1: "it was refused, or has failed" },
     });
 
 const listVerb = () =>
     declareVerb("list", {
-        title: "backup list",
         summary: "list the backups",
-        options: [fromOption(), clusterOption(), checkOption().hideHelp()],
+        options: [fromOption(), clusterOption()],
         exitStatuses: { 0: "success, also if there are no backups", 1: "the backups cannot be listed" },
     });
 
 const inspectVerb = () =>
     declareVerb("inspect", {
-        title: "backup inspect",
         summary: "check the latest backup of each part, and decrypt it if a key is given",
-        options: [...readOptions(), clusterOption(), checkOption().hideHelp()],
+        options: [...readOptions(), clusterOption()],
         exitStatuses: { 0: "the backup can be used", 1: "it cannot be used, or cannot be read" },
     });
 
 const restoreSiteVerb = () =>
     declareVerb("restore", {
-        title: "restore",
-        summary: "restore what is lost",
+        summary: "restore what is lost; also: restore state, restore discard",
         description: `Finds out what the site has lost, and restores that from the latest backup. KEY is a private key for one of backup.recipients.
 
     pulumi-mesos restore -s prod -i KEY --check
@@ -136,7 +121,6 @@ The first only says what the second would do. The third rolls one app's data bac
 
 const stateVerb = () =>
     declareVerb("state", {
-        title: "restore state",
         summary: "restore Pulumi's state and nothing else",
         options: [...readOptions(), discardOption(), clusterOption(), checkOption()],
         exitStatuses: {
@@ -166,31 +150,11 @@ const discardVerb = () =>
 
 export const adoptVerb = () =>
     declareVerb("adopt", {
-        title: "adopt",
         summary: "create a stack for a running site whose state is lost",
         options: [asOnOption(), discardOption(), checkOption()],
         exitStatuses: { 0: "success", 1: "it was refused, or has failed" },
     });
 
-export const backupVerb = () =>
-    createVerb()
-        .summary("back up the site; also: backup list, backup inspect")
-        .addCommand(listVerb())
-        .addCommand(inspectVerb());
+export const backupVerb = () => createVerb().addCommand(listVerb()).addCommand(inspectVerb());
 
-export const restoreVerb = () =>
-    restoreSiteVerb()
-        .summary("restore what is lost; also: restore state, restore discard")
-        .addCommand(stateVerb())
-        .addCommand(discardVerb());
-
-/** `npm run rescue`, which has all of them side by side. */
-export function rescueVerb() {
-    const rescue = new Verb("rescue", {
-        summary: "back up, restore or adopt a site",
-        exitStatuses: { 0: "success", 1: "the command was refused or has failed, or problems remain" },
-    });
-    for (const verb of [createVerb, listVerb, inspectVerb, restoreSiteVerb, stateVerb, adoptVerb])
-        rescue.addCommand(verb());
-    return rescue;
-}
+export const restoreVerb = () => restoreSiteVerb().addCommand(stateVerb()).addCommand(discardVerb());

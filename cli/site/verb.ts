@@ -1,5 +1,4 @@
 /** The verbs that read a stack file and need no engine. */
-import { renderCommandReference } from "../reference";
 import { clusterOption, cwdOption, Verb } from "../verb";
 
 function stackFileVerb(name: "check" | "plan" | "picture", summary: string, json: string) {
@@ -11,8 +10,6 @@ function stackFileVerb(name: "check" | "plan" | "picture", summary: string, json
             2: "wrong usage, or there is no such stack file",
         },
         errorStatus: 1,
-        ignoredOptions: ["--check"],
-        ignoredWhere: `on ${name}, which never writes`,
     })
         .option(
             "-s, --stack <NAME>",
@@ -37,28 +34,3 @@ export const planVerb = () =>
     stackFileVerb("plan", "show what a stack file or program declares: hosts, apps and jobs", "print JSON");
 export const pictureVerb = () =>
     stackFileVerb("picture", "draw the site as a Mermaid diagram", "print the errors of the stack file as JSON");
-
-const generateVerb = (root: Verb) =>
-    new Verb("generate", {
-        summary: "rewrite the JSON Schema, the reference pages and the picture of the lab",
-        exitStatuses: { 0: "success", 1: "a file is out of date, or cannot be written" },
-        errorStatus: 1,
-        ignoredOptions: ["--json", "-s, --stack <NAME>", "-C, --cwd <DIR>"],
-        ignoredWhere: "on generate",
-    })
-        .option("--check", "only report which files are out of date")
-        .action(async ({ check = false }) => {
-            const { generateFiles } = await import("./cli");
-            process.exitCode = generateFiles(renderCommandReference(root), check);
-        });
-
-/** `npm run site` */
-export const siteVerb = (root: Verb) =>
-    new Verb("site", {
-        summary: "read a stack file, or rewrite the generated files",
-        exitStatuses: { 0: "success", 1: "there are errors" },
-    })
-        .addCommand(checkVerb())
-        .addCommand(planVerb())
-        .addCommand(pictureVerb())
-        .addCommand(generateVerb(root));

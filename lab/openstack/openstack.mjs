@@ -4,7 +4,6 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { runVerbIfMain } from "../../toolchain/command.mjs";
 import { findSiteDir, projectDir } from "../../toolchain/places.mjs";
 import { Failure, say, step } from "../../toolchain/steps.mjs";
 import { checkMachine, down as hostsDown, up as hostsUp } from "../hosts.mjs";
@@ -133,5 +132,3 @@ export const verbs = {
   kill: async (service) => void (await kill(service)),
   restart: async (service) => void (await restart(service)),
 };
-
-runVerbIfMain(import.meta.url, ["lab", "openstack"]);

@@ -19,7 +19,8 @@ function readPullNumber(): string {
         pull_request?: { number?: number };
     };
     const number = event.pull_request?.number;
-    if (number === undefined) throw new UsageError("the workflow does not run for a pull request: use --pull NUMBER");
+    if (number === undefined)
+        throw new UsageError("the workflow does not run for a pull request, so there is nothing to comment on");
     return String(number);
 }
 

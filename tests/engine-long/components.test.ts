@@ -151,7 +151,7 @@ test("two sites are built side by side, and the verbs find each in the state", (
     expect(secret).toHaveLength(64);
     expect(state).toContain("siteRecord");
     expect(state).not.toContain(secret);
-    const list = (...args: string[]) => stack.tool("rescue", "list", ...args);
+    const list = (...args: string[]) => stack.tool("backup", "list", ...args);
     expect(list().stderr).toContain("say which site: --cluster NAME; there are masters");
     expect(list("--cluster", "masters1").stdout).toContain("has no backups");
     expect(list("--cluster", "masters2").stderr).toContain("the program declares no backup");
@@ -172,7 +172,7 @@ describe("without a state or a passphrase", () => {
 
     test("plan shows a program's site with its own apps, and no placeholder", () => {
         use(withApp("cpus: 0.5"));
-        const { status, stdout } = stack.tool("site", "plan");
+        const { status, stdout } = stack.tool("plan");
         expect({ status, stdout }).toMatchObject({
             status: 0,
             stdout: expect.stringMatching(/1-w0[^]*\/web/) as string,
@@ -191,7 +191,7 @@ describe("without a state or a passphrase", () => {
         ["the program", `declareSite("zk", 1, ["10.1.0.4"]); missing();`, /missing is not defined[^]*program\.js:\d+/],
     ])("check finds an error in %s", (_title, code, message) => {
         use(code);
-        expect(stack.tool("site", "check")).toMatchObject({
+        expect(stack.tool("check")).toMatchObject({
             status: 1,
             stdout: expect.stringMatching(message) as string,
         });
@@ -199,7 +199,7 @@ describe("without a state or a passphrase", () => {
 
     test("adopt does not create a second time what the site is built on", () => {
         use(withApp(""));
-        const { status, stderr } = stack.tool("rescue", "adopt");
+        const { status, stderr } = stack.tool("adopt");
         expect({ status, stderr }).toMatchObject({
             status: 1,
             stderr: expect.stringMatching(/vm-1-m1 [^]*option `import`/) as string,

@@ -33,16 +33,16 @@ afterAll(() => stack.remove());
 const listFiles = (): string => execFileSync("find", [stack.dir, "-type", "f", "-printf", "%p %T@\n"]).toString();
 
 /** @returns the messages */
-function runCheck(...args: string[]): string {
+function runCheck(verb: string, ...args: string[]): string {
     const before = listFiles();
-    const result = stack.tool("rescue", ...args, "--check");
+    const result = stack.tool(verb, ...args, "--check");
     expect(result).toMatchObject({ status: 0, stderr: expect.stringContaining("nothing was changed") as unknown });
     expect(listFiles()).toBe(before);
     return result.stdout + result.stderr;
 }
 
 test("backup --check names the backup that would be removed", () => {
-    const name = stack.tool("rescue", "backup").stdout.trim();
+    const name = stack.tool("backup").stdout.trim();
     expect(runCheck("backup")).toContain(`would remove ${name}: backup.keep is 1`);
     expect(readdirSync(join(stack.dir, "backups"))).toEqual([name]);
 });
@@ -53,11 +53,10 @@ test("status counts the manual backup", () => {
     expect(status).toBe(0);
 });
 
-test("--to chooses the store; options without an effect are named", () => {
-    const { stdout, stderr } = stack.tool("rescue", "backup", "--to", "other", "--accept-old");
+test("--to chooses the store", () => {
+    const { stdout } = stack.tool("backup", "--to", "other");
     expect(readdirSync(join(stack.dir, "other"))).toEqual([stdout.trim()]);
-    expect(stderr).toContain("warning: --accept-old has no effect on backup");
-    expect(stack.tool("rescue", "restore", "--to", "other").status).toBe(2);
+    expect(stack.tool("restore", "--to", "other").status).toBe(2);
 });
 
 describe("when the stack is lost", () => {
@@ -67,7 +66,7 @@ describe("when the stack is lost", () => {
     });
 
     test("restore state --check and adopt --check do not create it", () => {
-        expect(runCheck("state", "-i", key)).toMatch(/stack test, \d+ resources/);
+        expect(runCheck("restore", "state", "-i", key)).toMatch(/stack test, \d+ resources/);
         expect(runCheck("adopt")).toContain("would create the stack test");
     });
 

@@ -44,10 +44,6 @@ const OTHER_ARGUMENTS: Readonly<Record<string, string>> = {
     watch: "",
     "ci deploy": "",
     "restore discard": "framework",
-    "rescue backup": "",
-    "rescue restore": "-i ../age.key",
-    "rescue state": "-i ../age.key",
-    "rescue adopt": "",
 };
 const ALL_ARGUMENTS = { ...ARGUMENTS, ...OTHER_ARGUMENTS };
 const NEEDS_LOST_STATE = /adopt| state/;

@@ -250,7 +250,7 @@ export class Stack {
     /** A verb of `pulumi-mesos`, on this stack. */
     public tool(name: string, ...args: string[]): ToolResult {
         return this.run(process.execPath, [
-            join(root, "toolchain", "tool.mjs"),
+            join(root, "cli", "pulumi-mesos.mjs"),
             name,
             "-s",
             "test",

@@ -115,7 +115,7 @@ test("the next backup adds only what is missing, and has the original packages",
         originals.map((file) => ({ sha256: describeFile(file).sha256 })),
     );
     expect(listCopies()).toHaveLength(4);
-    expect((await succeeds("inspect", "-i", KEY)).match(/^ {2}program /gm)).toHaveLength(4);
+    expect((await succeeds("backup", "inspect", "-i", KEY)).match(/^ {2}program /gm)).toHaveLength(4);
 });
 
 test("restore rebuilds the site without any of its sources", async () => {

@@ -57,7 +57,7 @@ afterAll(async () => {
     await hybrid.forget();
     await emptyProjects();
     const hosts = (...args: string[]): Promise<string> =>
-        must(process.execPath, [join(ROOT, "lab", "hosts.mjs"), "--hybrid", ...args]);
+        must(process.execPath, [join(ROOT, "cli", "pulumi-mesos.mjs"), "lab", "host", "--hybrid", ...args]);
     await hosts("down", "--purge");
     await hosts("up", "2");
 });

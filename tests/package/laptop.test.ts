@@ -95,7 +95,7 @@ const NOW = ["--yes", "--skip-preview", "--suppress-outputs"];
     }
 
     const removeHosts = (): unknown =>
-        execFileSync(process.execPath, [join(ROOT, "lab", "hosts.mjs"), "down", "--purge"]);
+        execFileSync(process.execPath, [join(ROOT, "cli", "pulumi-mesos.mjs"), "lab", "host", "down", "--purge"]);
 
     beforeAll(async () => {
         removeHosts();

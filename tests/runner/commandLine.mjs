@@ -57,8 +57,6 @@ export function readCommandLine(args, known) {
                 since: { type: "string" },
                 share: { type: "string" },
                 resume: { type: "boolean" },
-                // Accepted for released scripts: no suite is repeated.
-                "no-repeat": { type: "boolean" },
                 clean: { type: "boolean" },
                 list: { type: "boolean" },
                 help: { type: "boolean", short: "h" },

@@ -46,7 +46,13 @@ async function removeTestLab(run, lane) {
     const { folder, variables, workingCopy } = locateTestLab(process.env, lane);
     const isDown =
         !existsSync(variables.PULUMI_MESOS_LAB) ||
-        (await withVariables(run, variables)(process.execPath, ["lab/hosts.mjs", "down", "--purge"]));
+        (await withVariables(run, variables)(process.execPath, [
+            "cli/pulumi-mesos.mjs",
+            "lab",
+            "host",
+            "down",
+            "--purge",
+        ]));
     const inLab = ["project.json", "saved"].map((name) => join(variables.PULUMI_MESOS_LAB, name));
     for (const path of [folder, workingCopy, ...inLab]) rmSync(path, { recursive: true, force: true });
     return isDown;
@@ -75,9 +81,9 @@ export function onFreshLab(run, work, lane = 0) {
         copyFileSync(join(projectDir, "Pulumi.yaml"), join(site, "Pulumi.yaml"));
         for (const name of ["bin", "node_modules", "package.json"])
             symlinkSync(join(projectDir, name), join(site, name));
-        const args = ["lab/lab.mjs", "up", "--bare", "--cwd", site];
+        const args = ["cli/pulumi-mesos.mjs", "lab", "up", "--bare", "--cwd", site];
         if (!(await withVariables(run, variables)(process.execPath, args)))
-            return outcome({ failed: ["lab/lab.mjs up --bare"] });
+            return outcome({ failed: ["lab up --bare"] });
         return work({ ...variables, PULUMI_MESOS_E2E_COPY: workingCopy });
     };
     return inTestLab(run, deploy, lane);

@@ -71,13 +71,13 @@ async function withPackage(run, work) {
 async function onCloud(run, work) {
     const cloud = (verb, options) => {
         const args = verb === "wipe" ? ["down", "--wipe"] : [verb];
-        return run(process.execPath, ["lab/openstack/openstack.mjs", ...args], options);
+        return run(process.execPath, ["cli/pulumi-mesos.mjs", "lab", "openstack", ...args], options);
     };
     const wasUp = await cloud("status", { isQuiet: true });
     try {
         // What an interrupted run has left in its databases may keep it from starting: then it is made anew.
         const isUp = (await cloud("up")) || ((await cloud("wipe")) && (await cloud("up")));
-        return isUp ? await work() : outcome({ failed: ["lab/openstack/openstack.mjs up"] });
+        return isUp ? await work() : outcome({ failed: ["lab openstack up"] });
     } finally {
         if (!wasUp) await cloud("down");
     }

@@ -64,7 +64,7 @@ const forbidden = [
     },
     {
         comment: "Only the tree knows the verbs.",
-        from: { path: "^cli/[^/]+$", pathNot: "^cli/(tree|verb)\\.ts$" },
+        from: { path: "^cli/[^/]+$", pathNot: "^cli/(generate|tree|verb)\\.ts$" },
         to: { path: "^cli/[^/]+/" },
     },
     {

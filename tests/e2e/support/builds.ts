@@ -159,9 +159,9 @@ export async function built(name: string): Promise<RunRecord> {
     return runOf(name, isOver, before);
 }
 
-/** `npm run build-now`, on the tests' stack. */
+/** `pulumi-mesos build`, on the tests' stack. */
 export const buildNow = (...args: string[]): Promise<Result> =>
-    run(process.execPath, ["toolchain/tool.mjs", "build", "-s", "lab", ...args], {
+    run(process.execPath, ["cli/pulumi-mesos.mjs", "build", "-s", "lab", ...args], {
         cwd: copyDir(),
         timeoutSec: 180,
     });

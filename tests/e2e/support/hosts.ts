@@ -63,10 +63,12 @@ export function shareConnections(): void {
     });
 }
 
-/** `node lab/hosts.mjs VERB …` */
+/** `pulumi-mesos lab host VERB …` */
 export async function lab(verb: Verb, ...args: string[]): Promise<void> {
     await disconnect(verb === "down" ? HOSTS : args.filter((name) => HOSTS.includes(name)));
-    await must(process.execPath, [join(ROOT, "lab", "hosts.mjs"), verb, ...args], { timeoutSec: 900 });
+    await must(process.execPath, [join(ROOT, "cli", "pulumi-mesos.mjs"), "lab", "host", verb, ...args], {
+        timeoutSec: 900,
+    });
 }
 
 /** Switches a host on and waits until it answers. */

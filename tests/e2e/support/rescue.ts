@@ -6,9 +6,9 @@ import { forgetOutputs, pulumi } from "./stack";
 import { tell } from "./steps";
 
 export function startRescue(...args: string[]): Running {
-    tell(`rescue ${args.join(" ")}`);
-    const all = ["toolchain/tool.mjs", "rescue", ...args, "--stack", "lab"];
-    return new Running(`rescue ${args.join(" ")}`, process.execPath, all, { cwd: copyDir(), timeoutSec: 900 });
+    tell(args.join(" "));
+    const all = ["cli/pulumi-mesos.mjs", ...args, "--stack", "lab"];
+    return new Running(args.join(" "), process.execPath, all, { cwd: copyDir(), timeoutSec: 900 });
 }
 
 const rescue = (...args: string[]): Promise<Result> => startRescue(...args).ended;
@@ -16,7 +16,7 @@ const rescue = (...args: string[]): Promise<Result> => startRescue(...args).ende
 /** @returns what it wrote */
 export async function succeeds(...args: string[]): Promise<string> {
     const { code, text } = await rescue(...args);
-    if (code !== 0) throw new Error(`rescue ${args.join(" ")}: exit status ${code}\n${text}`);
+    if (code !== 0) throw new Error(`${args.join(" ")}: exit status ${code}\n${text}`);
     return text;
 }
 

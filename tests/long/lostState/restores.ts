@@ -23,7 +23,7 @@ export function testRestores(): void {
         const told = await succeeds("backup");
         expect(told).toMatch(/zookeeper: copied and verified: \d+ nodes up to 0x\w+: .*\/marathon .*\/metronome/);
         expect(told).toMatch(/registry: copied and verified: 3 agents, quotas of 1 roles, weights of 1/);
-        expect(await succeeds("inspect", "-i", key())).toMatch(/decrypted with the key/);
+        expect(await succeeds("backup", "inspect", "-i", key())).toMatch(/decrypted with the key/);
         const leader = (await leadingMaster()) ?? M1;
         expect(await on(leader, "cat /var/lib/pulumi-mesos/backup/registry.json")).toContain(firstFile(kept()));
 
@@ -37,7 +37,7 @@ export function testRestores(): void {
             rmSync(at("worse"), { recursive: true, force: true });
             cpSync(join(kept(), name), join(at("worse"), name), { recursive: true });
             change(join(at("worse"), name));
-            return ["inspect", "-i", key(), "--from", at("worse"), "--backup", name];
+            return ["backup", "inspect", "-i", key(), "--from", at("worse"), "--backup", name];
         };
         const manifest =
             (change: (one: Record<string, unknown>) => void) =>
@@ -63,7 +63,7 @@ export function testRestores(): void {
         });
         expect(await refused(...worse(mixed))).toMatch(/not the one that the manifest describes/);
         await must("age-keygen", ["-o", at("other.key")]);
-        expect(await refused("inspect", "-i", at("other.key"))).toMatch(/cannot be decrypted/);
+        expect(await refused("backup", "inspect", "-i", at("other.key"))).toMatch(/cannot be decrypted/);
         expect(await succeeds("restore", "-i", key(), "--check")).toMatch(
             /zookeeper: left alone.*registry: left alone/s,
         );
@@ -82,8 +82,10 @@ export function testRestores(): void {
         for (const name of names)
             for (const file of readdirSync(join(kept(), name)))
                 expect(secretsIn(readFileSync(join(kept(), name, file), "latin1"), secrets)).toEqual([]);
-        expect(await succeeds("inspect", "-i", key())).toMatch(/3 agents, quotas of 1 roles.*decrypted with the key/s);
-        const { stdout } = await run(process.execPath, ["toolchain/tool.mjs", "status", "-s", "lab", "--json"], {
+        expect(await succeeds("backup", "inspect", "-i", key())).toMatch(
+            /3 agents, quotas of 1 roles.*decrypted with the key/s,
+        );
+        const { stdout } = await run(process.execPath, ["cli/pulumi-mesos.mjs", "status", "-s", "lab", "--json"], {
             cwd: copyDir(),
         });
         const { backups, problems } = JSON.parse(stdout) as { backups: { ageHours: number }[]; problems: string[] };
@@ -135,8 +137,10 @@ export function testRestores(): void {
         expect(await refused("restore", "-i", key(), "--backup", firstFile(kept()))).toMatch(
             /rotated since the backup: .*principal-agent.*pulumi-mesos adopt/s,
         );
-        expect(await succeeds("state", "-i", key())).toMatch(/^lab-\d{8}T\d{6}Z-pulumi: stack lab, \d+ resources$/m);
-        expect(await refused("state", "-i", key())).toMatch(/has a state: nothing was changed/);
+        expect(await succeeds("restore", "state", "-i", key())).toMatch(
+            /^lab-\d{8}T\d{6}Z-pulumi: stack lab, \d+ resources$/m,
+        );
+        expect(await refused("restore", "state", "-i", key())).toMatch(/has a state: nothing was changed/);
         await forgetStack();
         // A pipeline goes on with an empty stack. By its second run, the state has secrets, but none that a host knows.
         await initStack();

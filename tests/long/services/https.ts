@@ -128,7 +128,7 @@ export function testHttps(): void {
             expect(await on(host, "stat -c '%a %U' /etc/marathon/tls-key.pem")).toBe("600 marathon\n");
             expect(await on(host, "journalctl --no-pager -o cat; ps -eo args")).not.toContain(key);
         }
-        const { stdout } = await run(process.execPath, ["toolchain/tool.mjs", "status", "-s", "lab", "--json"], {
+        const { stdout } = await run(process.execPath, ["cli/pulumi-mesos.mjs", "status", "-s", "lab", "--json"], {
             cwd: copyDir(),
         });
         const { expiries, problems } = JSON.parse(stdout) as {

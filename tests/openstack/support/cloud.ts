@@ -50,9 +50,11 @@ export interface Holdings {
     readonly keyPairs: readonly { readonly name: string }[];
 }
 
-/** `node lab/openstack/openstack.mjs VERB …` */
+/** `pulumi-mesos lab openstack VERB …` */
 export function openstack(...args: string[]): Promise<string> {
-    return must(process.execPath, [join(ROOT, "lab", "openstack", "openstack.mjs"), ...args], { timeoutSec: 600 });
+    return must(process.execPath, [join(ROOT, "cli", "pulumi-mesos.mjs"), "lab", "openstack", ...args], {
+        timeoutSec: 600,
+    });
 }
 
 /** By the name of the port, as {@link holdings} has last seen them. */

@@ -12,7 +12,9 @@ export default async function globalSetup(): Promise<void> {
     copyCheckout(copy);
     process.env[COPY_VARIABLE] = copy;
     const hosts = (...args: string[]): Promise<string> =>
-        must(process.execPath, [join(ROOT, "lab", "hosts.mjs"), "--hybrid", ...args], { timeoutSec: 300 });
+        must(process.execPath, [join(ROOT, "cli", "pulumi-mesos.mjs"), "lab", "host", "--hybrid", ...args], {
+            timeoutSec: 300,
+        });
     tell("makes the registered hosts anew");
     await hosts("down", "--purge");
     await hosts("up", "2");

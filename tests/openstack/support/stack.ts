@@ -100,13 +100,13 @@ export class Stack {
         };
     }
 
-    /** A rescue's command, the way `npm run rescue --` runs it, that must succeed. @returns what it wrote */
+    /** `backup`, `restore` or `adopt`, which must succeed. @returns what it wrote */
     public async rescue(...args: string[]): Promise<string> {
-        tell(`rescue ${args.join(" ")}`);
-        const all = ["toolchain/tool.mjs", "rescue", ...args, "--stack", this.name];
+        tell(args.join(" "));
+        const all = ["cli/pulumi-mesos.mjs", ...args, "--stack", this.name];
         const { code, text } = await new Running("rescue", process.execPath, all, this.surroundings(1100)).ended;
         if (code !== 0) {
-            throw new Error(`rescue ${args.join(" ")}: exit status ${code}\n${text}`);
+            throw new Error(`${args.join(" ")}: exit status ${code}\n${text}`);
         }
         return text;
     }
@@ -202,7 +202,7 @@ export class Stack {
     }
 }
 
-/** The hybrid site, as an administrator has it from `npm run lab:openstack`. */
+/** The hybrid site, as an administrator has it from `pulumi-mesos lab openstack`. */
 export const hybrid = new Stack("lab-openstack", join(ROOT, "lab", "Pulumi.lab-openstack.yaml"));
 
 /** That site with one registered agent, and with this many instances in their pool. */

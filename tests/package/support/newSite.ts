@@ -39,7 +39,7 @@ export class NewSite {
 
     public remove(): void {
         mesos(this.folder, "stack", "rm", STACK, "--force", "--yes");
-        run(root, process.execPath, "lab/hosts.mjs", "down", "--purge");
+        run(root, process.execPath, "cli/pulumi-mesos.mjs", "lab", "host", "down", "--purge");
     }
 
     /** Removes the # before these suggestions of `init`, and before the lines that belong to them. */

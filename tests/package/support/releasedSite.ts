@@ -78,7 +78,7 @@ export function useSiteOf(
     });
     afterAll(() => {
         mesos(site, "stack", "rm", "live", "--force", "--yes");
-        run(root, process.execPath, "lab/hosts.mjs", "down", "--purge");
+        run(root, process.execPath, "cli/pulumi-mesos.mjs", "lab", "host", "down", "--purge");
     });
     return site;
 }

@@ -1,4 +1,4 @@
-/** The bundle of `npm run site`, with a copy of the checkout as its package. */
+/** The bundles of `check`, `plan`, `picture` and `npm run generated`, with a copy of the checkout as their package. */
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -37,8 +37,8 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(root, { recursive: true }));
 
-function site(...args: string[]) {
-    const { status, stdout, stderr } = spawnSync(process.execPath, [bundlePath("pulumi-mesos"), "site", ...args], {
+function runBundle(name: string, ...args: string[]) {
+    const { status, stdout, stderr } = spawnSync(process.execPath, [bundlePath(name), ...args], {
         encoding: "utf8",
         cwd: tmpdir(),
         env: { ...process.env, [PACKAGE_VARIABLE]: root },
@@ -46,6 +46,8 @@ function site(...args: string[]) {
     });
     return { status, stdout, stderr };
 }
+
+const site = (...args: string[]) => runBundle("pulumi-mesos", ...args);
 
 test("check: a sound stack, and what is open to whom", () => {
     expect(site("check", "-s", "lab")).toEqual({
@@ -143,18 +145,18 @@ test("picture", () => {
 });
 
 test("generate --check finds what is stale, generate mends it", () => {
-    expect(site("generate", "--check")).toEqual({ status: 0, stdout: "", stderr: "" });
+    expect(runBundle("generate", "--check")).toEqual({ status: 0, stdout: "", stderr: "" });
     for (const name of ["reference", "commands"]) writeFileSync(join(root, "docs", `${name}.md`), "old");
     const readme = join(root, "lab/README.md");
     writeFileSync(readme, readFileSync(readme, "utf8").replace("flowchart TB", "a picture drawn by hand"));
-    expect(site("generate", "--check")).toEqual({
+    expect(runBundle("generate", "--check")).toEqual({
         status: 1,
         stdout: "",
         stderr: ["docs/reference.md", "docs/commands.md", "lab/README.md"]
             .map((name) => `${name} is out of date: run \`npm run generated\`\n`)
             .join(""),
     });
-    expect(site("generate")).toEqual({
+    expect(runBundle("generate")).toEqual({
         status: 0,
         stdout: "wrote docs/reference.md\nwrote docs/commands.md\nwrote lab/README.md\n",
         stderr: "",
@@ -163,16 +165,14 @@ test("generate --check finds what is stale, generate mends it", () => {
 });
 
 test.each([
-    [["chek"], '"chek" is not a verb of pulumi-mesos site; did you mean "check"?'],
     [["check"], "say which stack: -s NAME"],
-    [[], "give one of check, plan, picture, generate"],
     [["check", "-s", "nope"], `there is no stack file Pulumi.nope.yaml in ${root}; there are faulty, prod`],
     [["check", "--stakc", "lab"], "unknown option '--stakc'"],
 ])("fails on %j with status 2 and the usage", (args, message) => {
     const { status, stderr } = site(...args);
     expect(status).toBe(2);
     expect(stderr).toContain(message);
-    expect(stderr).toContain("Usage: pulumi-mesos site");
+    expect(stderr).toContain("Usage: pulumi-mesos check");
 });
 
 test("another project's stack `lab` is not the package's template", () => {

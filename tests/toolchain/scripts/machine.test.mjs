@@ -13,7 +13,13 @@ const reason = explainNoLab("/var/lib");
 /** @param {string[]} confinement a command that runs the rest of its arguments with fewer rights */
 function refuse(confinement, lab) {
     const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-machine-"));
-    const [program, ...args] = [...confinement, process.execPath, join(projectDir, "lab", "lab.mjs"), "up"];
+    const [program, ...args] = [
+        ...confinement,
+        process.execPath,
+        join(projectDir, "cli", "pulumi-mesos.mjs"),
+        "lab",
+        "up",
+    ];
     const env = { ...process.env, PULUMI_MESOS_LAB: lab ?? join(folder, "lab") };
     const { status, stderr } = spawnSync(program, args, { cwd: folder, env, encoding: "utf8" });
     const created = readdirSync(folder);
@@ -45,7 +51,11 @@ test("the lab of another project is refused before a host starts", { skip: reaso
     // If the refusal comes too late, this path ends the run before it builds anything.
     const env = { ...process.env, PULUMI_MESOS_LAB: lab, PULUMI_MESOS_LAB_MARATHON: join(lab, "missing.deb") };
     const options = { cwd: projectDir, env, encoding: "utf8" };
-    const { status, stderr } = spawnSync(process.execPath, [join(projectDir, "lab", "lab.mjs"), "up"], options);
+    const { status, stderr } = spawnSync(
+        process.execPath,
+        [join(projectDir, "cli", "pulumi-mesos.mjs"), "lab", "up"],
+        options,
+    );
     assert.match(stderr, /belongs to the project another in \/elsewhere/);
     assert.deepEqual({ status, files: readdirSync(lab) }, { status: 1, files: ["project.json"] });
 });

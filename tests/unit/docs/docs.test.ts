@@ -177,7 +177,7 @@ test("what is not there is found", () => {
 [no file](none.md), [no heading](#there), [a heading](#here)
 \`\`\`
 npm run nothing
-npm run -s report -- -s prod --nonsense --json -
+npm run -s demo -- --nonsense
 pulumi-mesos adopt --check --nonsense
 \`\`\`
 \`\`\`yaml
@@ -188,7 +188,7 @@ pools: { a: { colour: red, cgroupsRoot: 1, hosts: ["…"] } }
         "README.md: none.md",
         "README.md: #there",
         "README.md: npm run nothing",
-        "README.md: npm run report -- --nonsense",
+        "README.md: npm run demo -- --nonsense",
         "README.md: pulumi-mesos adopt --nonsense",
         "README.md: /pools/a: must NOT have additional properties",
         "README.md: /pools/a/cgroupsRoot: must be string",

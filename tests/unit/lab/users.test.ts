@@ -37,7 +37,10 @@ test("what is shared is not deleted while another lab is there, before anything 
         PULUMI_MESOS_LAB_BRIDGE: "br-none",
     };
     mkdirSync(join(at("mine"), "base"), { recursive: true });
-    const { status, stderr } = spawnSync(process.execPath, ["lab/lab.mjs", "down", "--all"], { env, encoding: "utf8" });
+    const { status, stderr } = spawnSync(process.execPath, ["cli/pulumi-mesos.mjs", "lab", "down", "--all"], {
+        env,
+        encoding: "utf8",
+    });
     expect(stderr).toContain(`nothing was removed: tree, packages and caches are used by another lab: ${at("one")}. `);
     expect([status, existsSync(join(at("mine"), "base")), existsSync(at("cache"))]).toEqual([1, true, true]);
 });

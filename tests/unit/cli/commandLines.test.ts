@@ -1,6 +1,4 @@
-/** Command lines and npm scripts of released versions reach the same code with the same values. That code is replaced by a recorder. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+/** Command lines reach their verb's code with the right values. That code is replaced by a recorder. */
 import { pulumiMesos } from "./runCommandLine";
 
 const mockCalls: unknown[][] = [];
@@ -30,7 +28,6 @@ jest.mock("../../../cli/lock/command", () => ({
 }));
 jest.mock("../../../cli/logs/command", () => mockModule());
 jest.mock("../../../cli/report/cli", () => mockModule());
-jest.mock("../../../cli/report/comment", () => mockModule());
 jest.mock("../../../cli/rescue/cli", () => mockModule());
 jest.mock("../../../cli/site/cli", () => mockModule());
 jest.mock("../../../cli/ssh/command", () => mockModule());
@@ -42,17 +39,10 @@ jest.mock("../../../common/importModule", () => ({
     importSteps: () => Promise.resolve({ main: (work: () => Promise<unknown>) => work() }),
 }));
 
-const { scripts } = JSON.parse(readFileSync(join(__dirname, "../../../package.json"), "utf8")) as {
-    scripts: Record<string, string>;
-};
-
-/** @param line the arguments of `pulumi-mesos`, or `npm run SCRIPT …` */
+/** @param line the arguments of `pulumi-mesos` */
 async function run(line: string) {
-    const expanded = line.replace(/^npm run (\S+)(?: --(?= ))?/, (_, name: string) => {
-        return /pulumi-mesos\.m?js ([^&]+)/.exec(scripts[name] ?? "")?.[1]?.trim() ?? "";
-    });
     mockCalls.length = 0;
-    return { ...(await pulumiMesos(...expanded.split(" "))), calls: [...mockCalls] };
+    return { ...(await pulumiMesos(...line.split(" "))), calls: [...mockCalls] };
 }
 
 const prod = { stack: "prod" };
@@ -70,17 +60,12 @@ test.each<[string, ...unknown[]]>([
     ["check -sprod -C/x --color auto", "showStackFile", "check", { ...prod, cwd: "/x" }],
     ["plan --stack=test --stack prod --json --json", "showStackFile", "plan", { ...prod, json: true }],
     ["picture -s prod --", "showStackFile", "picture", prod],
-    ["npm run site -- check -s prod", "showStackFile", "check", prod],
-    ["npm run site -- -s plan --json check", "showStackFile", "check", { stack: "plan", json: true }],
-    ["npm run generated", "generateFiles", expect.any(String), false],
-    ["npm run generated:check", "generateFiles", expect.any(String), true],
-    ["npm run site -- --check generate", "generateFiles", expect.any(String), true],
     ["report", "writeReport", { look: "try", failOn: "refused", maxBytes: "60000" }],
     ["report --json -s prod", "writeReport", { ...prod, json: "-" }],
     ["report --json - --markdown -", "writeReport", { json: "-", markdown: "-" }],
     ["report --json r.json --look=no --comment", "writeReport", { json: "r.json", look: "no", comment: true }],
     [
-        "npm run report -- --policy-pack a --policy-pack=b --save-plan p --save-events e",
+        "report --policy-pack a --policy-pack=b --save-plan p --save-events e",
         "writeReport",
         { policyPack: ["a", "b"], savePlan: "p", saveEvents: "e" },
     ],
@@ -89,8 +74,7 @@ test.each<[string, ...unknown[]]>([
         "writeReport",
         { events: "-", reviewed: "r", failOn: "data,drift", maxBytes: "2000" },
     ],
-    ["npm run comment -- -s prod --markdown - --pull 7", "commentWithFile", "prod", "-", "7"],
-    ["npm run status -- --json --html s.html --drift", "showStatus", { json: true, html: "s.html", drift: true }],
+    ["status --json --html s.html --drift", "showStatus", { json: true, html: "s.html", drift: true }],
     ["status --watch -s prod", "showStatus", { ...prod, watch: "10" }],
     ["status --serve --port 0 --watch=5", "showStatus", { serve: true, port: "0", watch: "5" }],
     ["why --kind agent bm4 --json", "showAnswer", "bm4", { kind: "agent", json: true }],
@@ -99,7 +83,7 @@ test.each<[string, ...unknown[]]>([
     ["autoscale --json", "runAutoscale", { json: true }],
     ["build daily.el9", "runBuildVerb", "daily.el9", { wait: true }],
     [
-        "npm run build-now -- --env A=1 daily --env=B=-2 --no-wait --ref v2 --defaults o2",
+        "build --env A=1 daily --env=B=-2 --no-wait --ref v2 --defaults o2",
         "runBuildVerb",
         "daily",
         { env: ["A=1", "B=-2"], wait: false, ref: "v2", defaults: "o2" },
@@ -110,9 +94,9 @@ test.each<[string, ...unknown[]]>([
         "daily",
         { package: ["a", "b"], tag: ["O2=v1"] },
     ],
-    ["npm run backup -- -s prod --from /b --check", "runRescue", "backup", { ...prod, from: "/b", check: true }],
-    ["backup --from list", "runRescue", "backup", { from: "list" }],
-    ["backup list -s prod --check", "runRescue", "list", prod],
+    ["backup -s prod --to /b --check", "runRescue", "backup", { ...prod, to: "/b", check: true }],
+    ["backup --to list", "runRescue", "backup", { to: "list" }],
+    ["backup -s prod --from /b list", "runRescue", "list", { ...prod, from: "/b" }],
     [
         "backup inspect -i key --backup=-b --accept-old",
         "runRescue",
@@ -120,7 +104,7 @@ test.each<[string, ...unknown[]]>([
         { identity: "key", backup: "-b", acceptOld: true },
     ],
     [
-        "npm run restore -- --identity=key --check --replace alice",
+        "restore --identity=key --check --replace alice",
         "runRescue",
         "restore",
         { identity: "key", check: true, replace: "alice" },
@@ -128,12 +112,6 @@ test.each<[string, ...unknown[]]>([
     ["restore --survivor state", "runRescue", "restore", { survivor: "state" }],
     ["restore state -i key --check", "runRescue", "state", { identity: "key", check: true }],
     ["adopt --as-on a --as-on b --check", "runRescue", "adopt", { asOn: ["a", "b"], check: true }],
-    ["npm run rescue -- backup", "runRescue", "backup", {}],
-    ["npm run rescue -- -s prod --from /b list", "runRescue", "list", { ...prod, from: "/b" }],
-    ["npm run rescue -- -i key inspect", "runRescue", "inspect", { identity: "key" }],
-    ["npm run rescue -- --check restore -s prod", "runRescue", "restore", { ...prod, check: true }],
-    ["npm run rescue -- --check -i key state", "runRescue", "state", { identity: "key", check: true }],
-    ["npm run rescue -- --as-on a adopt --as-on b", "runRescue", "adopt", { asOn: ["a", "b"] }],
     ["export -s prod ansible out --vault-password-file v", "exportAnsible", "out", { ...prod, vaultPasswordFile: "v" }],
     ["up --yes -s prod --unknown=1 -x", "runPulumiVerb", ["up", "--yes", "-s", "prod", "--unknown=1", "-x"]],
     ["logs list --output json", "runPulumiVerb", ["logs", "list", "--output", "json"]],
@@ -150,16 +128,16 @@ test.each<[string, ...unknown[]]>([
     ["config -- --version", "runPulumiVerb", ["config", "--", "--version"]],
     ["whoami --color raw -s -v", "runPulumiVerb", ["whoami", "--color", "raw", "-s", "-v"]],
     [
-        "npm run packages -- --rpm --analysis --requirements r",
+        "packages --rpm --analysis --requirements r",
         "programs.buildPackages",
         { rpm: true, analysis: true, requirements: "r" },
     ],
-    ["npm run lab", "lab.up", {}],
+    ["lab", "lab.up", {}],
     ["lab --bare --example dds --example builds", "lab.up", { bare: true, example: ["dds", "builds"] }],
     ["lab --example dds up", "lab.up", { example: ["dds"] }],
     ["lab up -C .", "lab.up", {}],
-    ["npm run lab:status -- --json", "lab.status", { json: true }],
-    ["npm run lab:down -- --all", "lab.down", { all: true }],
+    ["lab status --json", "lab.status", { json: true }],
+    ["lab down --all", "lab.down", { all: true }],
     ["lab --all down", "lab.down", { all: true }],
     ["lab host up", "hosts.up", 6],
     ["lab host up 2", "hosts.up", 2],
@@ -173,9 +151,9 @@ test.each<[string, ...unknown[]]>([
     ["lab host ssh bm1", "hosts.ssh", "bm1", []],
     ["lab host ssh bm1 ls -C --all --help -- x", "hosts.ssh", "bm1", ["ls", "-C", "--all", "--help", "--", "x"]],
     ["lab openstack", "openstack.up"],
-    ["npm run lab:openstack", "openstack.up"],
-    ["npm run lab:openstack:status -- --json", "openstack.status", { json: true }],
-    ["npm run lab:openstack:down -- --wipe", "openstack.down", { wipe: true }],
+    ["lab openstack up", "openstack.up"],
+    ["lab openstack status --json", "openstack.status", { json: true }],
+    ["lab openstack down --wipe", "openstack.down", { wipe: true }],
     ["lab openstack --wipe down", "openstack.down", { wipe: true }],
     ["lab openstack list a b", "openstack.list", ["a", "b"]],
     ["lab openstack empty a", "openstack.empty", ["a"]],
@@ -188,26 +166,6 @@ test.each<[string, ...unknown[]]>([
 
 test.each(["lab host --hybrid reboot hy1", "lab host reboot hy1 --hybrid"])("%s", async (line) => {
     expect((await run(line)).calls).toEqual([["hosts.useHybrid"], ["hosts.change", "reboot", "hy1"]]);
-});
-
-test.each([
-    ["check --check", "--check has no effect on check, which never writes"],
-    ["npm run site -- generate -s prod", "--stack has no effect on generate"],
-    ["backup -i key", "--identity has no effect on backup"],
-    ["backup list --accept-old", "--accept-old has no effect on backup list"],
-    ["backup inspect --survivor bm1", "--survivor has no effect on backup inspect"],
-    ["restore --as-on a --as-on b", "--as-on has no effect on restore"],
-    ["npm run rescue -- --replace alice state", "--replace has no effect on restore state"],
-    ["adopt --from /b", "--from has no effect on adopt"],
-    ["lab --json", "--json has no effect on lab"],
-    ["lab status --color raw", "--color has no effect on lab status"],
-    ["lab host reboot bm1 --purge", "--purge has no effect on lab host reboot"],
-    ["lab host reboot bm1 bm2", '"bm2" has no effect on lab host reboot'],
-    ["lab openstack list a --json", "--json has no effect on lab openstack list"],
-    ["packages all", '"all" has no effect on packages'],
-])("%s runs with a warning", async (line, warning) => {
-    const { calls, stderr } = await run(line);
-    expect([calls.length, stderr]).toEqual([1, `warning: ${warning}\n`]);
 });
 
 test.each([
@@ -229,14 +187,14 @@ test.each([
     "init a b",
     "init --ci jenkins",
     "backup lsit",
-    "backup --to a --from b",
-    "backup --from --check",
+    "backup --from a",
+    "backup -i key",
+    "backup --to --check",
+    "backup list --check",
+    "adopt --from /b",
     "restore --backup --check",
     "restore --to a",
     "restore -i --check state",
-    "npm run rescue",
-    "npm run site",
-    "npm run comment -- -s prod",
     "export puppet out",
     "completion",
     "completion fish",
@@ -248,6 +206,9 @@ test.each([
     "lab host",
     "lab host --hybrid",
     "lab host reboot",
+    "lab host reboot bm1 bm2",
+    "lab host reboot bm1 --purge",
+    "lab status --color never",
     "lab openstack dwon",
     "lab openstack delete a server",
     "lab openstack kill a b",
@@ -268,7 +229,6 @@ test.each([
     ["logs", "logs"],
     ["backup list -h", "backup list"],
     ["restore -i key --help", "restore"],
-    ["npm run rescue -- --help", "rescue"],
     ["lab --help", "lab"],
     ["lab --help down", "lab down"],
     ["lab host -h", "lab host"],
