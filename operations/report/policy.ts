@@ -2,7 +2,7 @@
 import { dangerKinds, listLosses } from "./dangers/danger";
 import type { Report } from "./report";
 
-export const policyWords = ["refused", "danger", "loss", "change", "drift", "unseen", "never"] as const;
+export const policyWords = ["refused", "loss", "change", "drift", "unseen", "never"] as const;
 export type PolicyWord = (typeof policyWords)[number] | (typeof dangerKinds)[number];
 
 /** @param text words separated by commas */
@@ -21,11 +21,9 @@ export function findFailures(report: Report, words: readonly PolicyWord[]): stri
     if (words.includes("never")) return [];
     const found = new Set(report.dangers.map(({ kind }) => kind));
     const losses = new Set(listLosses(report.dangers).map(({ kind }) => kind));
-    const hint = losses.size === 0 ? "; they are routine, which --fail-on loss would allow" : "";
     const reasons: Partial<Record<PolicyWord, string | false>> = {
         refused: report.verdict === "refused" && "the preview was refused",
         change: report.verdict === "changes" && "there are changes",
-        danger: found.size > 0 && `dangers: ${[...found].join(", ")}${hint}`,
         loss: losses.size > 0 && `dangers: ${[...losses].join(", ")}`,
         drift: (report.drift?.length ?? 0) > 0 && "there is drift",
         unseen: report.unseen.length > 0 && "some hosts or APIs were not checked",

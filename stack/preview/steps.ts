@@ -15,7 +15,6 @@ import {
     type ResourceState,
     type StepMetadata,
 } from "./events";
-import { readOldFact } from "./oldLogs";
 
 export type Change = "same" | "create" | "update" | "delete" | "replace";
 
@@ -153,18 +152,11 @@ interface LogEntry extends Diagnostic {
     readonly isRefreshing: boolean;
 }
 
-/** The entries that are facts. A log without any may be from a release that logged none. */
-function findFacts(entries: readonly LogEntry[]): (LogEntry & { readonly fact: LoggedFact })[] {
-    const logged = entries.flatMap((entry) => {
+const findFacts = (entries: readonly LogEntry[]): (LogEntry & { readonly fact: LoggedFact })[] =>
+    entries.flatMap((entry) => {
         const fact = factOf(entry);
         return fact === undefined ? [] : { ...entry, fact: { ...fact, message: removeFormatting(fact.message) } };
     });
-    if (logged.length > 0) return logged;
-    return entries.flatMap((entry) => {
-        const fact = entry.severity === "debug" ? undefined : readOldFact(entry.message);
-        return fact === undefined ? [] : { ...entry, fact: { ...fact, message: entry.message } };
-    });
-}
 
 /** The engine refreshes resources whose last change is unfinished or pending, even when the others are not checked. */
 const isAlwaysRefreshed = ({ before }: RefreshedResource): boolean =>

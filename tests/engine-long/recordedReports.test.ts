@@ -97,7 +97,7 @@ test("a first preview: what joins, folded, and the capacity to come", () => {
 });
 
 test("nothing to do is said in two lines", () => {
-    const { report: none, page } = report("none", "--look", "yes", "--fail-on", "change,drift,unseen,danger");
+    const { report: none, page } = report("none", "--look", "yes", "--fail-on", "change,drift,unseen,loss");
     expect(none).toMatchObject({ verdict: "no change", dangers: [], drift: [], unseen: [], hosts: [] });
     expect(page).toContain("no drift. No dangers found.");
 });

@@ -80,7 +80,7 @@ describe("a killed run on a stack of apps", () => {
     });
 
     test("leaves a report without dangers, although the stack has no agents", async () => {
-        expect(await run("report", "--fail-on", "danger").succeed()).not.toContain("do not fit");
+        expect(await run("report", "--fail-on", "loss").succeed()).not.toContain("do not fit");
     });
 
     test.each<[string, () => Promise<unknown>]>([

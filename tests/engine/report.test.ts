@@ -52,7 +52,7 @@ afterAll(() => {
 
 test("after an up there is nothing to do, and the right to read the state is enough to say so", () => {
     const before = listStateFiles();
-    const { status, report: none, page } = report("--look", "yes", "--fail-on", "change,drift,unseen,danger");
+    const { status, report: none, page } = report("--look", "yes", "--fail-on", "change,drift,unseen,loss");
     expect(none).toMatchObject({ verdict: "no change", dangers: [], drift: [], unseen: [], hosts: [] });
     expect(page).toContain("no drift. No dangers found.");
     expect(status).toBe(0);

@@ -28,11 +28,6 @@ test("the same as JSON", () => {
     expect(JSON.parse(JSON.stringify(reportFrom("change")))).toMatchSnapshot();
 });
 
-test("a log from before there were facts gives the same order, tasks and unread resources", () => {
-    const { rollout, work, unseen, drift } = reportFrom("change");
-    expect(reportFrom("change-without-facts")).toMatchObject({ rollout, work, unseen, drift });
-});
-
 test.each([1000, 1500, 2500, 4000])("a page of at most %i bytes", (most) => {
     const page = renderMarkdown(reportFrom("change"), most);
     expect(Buffer.byteLength(page)).toBeLessThanOrEqual(most);

@@ -29,7 +29,7 @@ export type DangerKind = (typeof dangerKinds)[number];
 export interface Danger {
     readonly kind: DangerKind;
     readonly text: string;
-    /** Nothing is lost, so pages do not list it. `--fail-on` counts it as released versions did. @default false */
+    /** Nothing is lost, so pages do not list it. `--fail-on` counts it only by its own kind. @default false */
     readonly isRoutine?: true;
 }
 

@@ -1,4 +1,4 @@
-/** What a report counts and flags comes from facts, whatever the messages say. Logs of releases without facts are still read. */
+/** What a report counts and flags comes from facts, whatever the messages say. */
 import { createReport, type Report } from "../../../../operations/report/report";
 import { renderMarkdown } from "../../../../operations/report/reportPage";
 import { encodeFact, type Fact } from "../../../../provider/facts";
@@ -39,19 +39,16 @@ const member = (host: string): State => ({
 const moveMember = (host: string, message: string, fact?: Fact): EngineEvent[] =>
     stepEvents("replace", "HostConfig", `zookeeper-${host}`, member(host), message, fact);
 
-describe.each([
-    { source: "facts, whatever the messages say", hasFacts: true },
-    { source: "the messages of a release without facts", hasFacts: false },
-])("from $source", ({ hasFacts }) => {
-    /** The message and the fact of a step. */
-    const told = (oldMessage: string, fact: Fact): [string, Fact?] => (hasFacts ? ["reworded", fact] : [oldMessage]);
+/** The message and the fact of a step. */
+const told = (fact: Fact): [string, Fact] => ["reworded", fact];
 
+describe("whatever the messages say", () => {
     test.each([
         ["restarts 4 tasks and scales 4 → 2: cmd", 4],
         ["restarts nothing: executorResources", 0],
         ["scales 4 → 2", 0],
     ])("an app that %s", (text, restartedTasks) => {
-        const effect = told(`/web: ${text}`, { kind: "workEffect", restartedTasks, text });
+        const effect = told({ kind: "workEffect", restartedTasks, text });
         expect(reportOf(stepEvents("update", "MarathonApp", "web", app, ...effect))).toMatchObject({
             work: [{ id: "/web", verdict: text, tasks: restartedTasks }],
             dangers: restartedTasks === 0 ? [] : [{ kind: "tasks", text: `app /web ${text}` }],
@@ -60,43 +57,31 @@ describe.each([
 
     test("the order of a quorum", () => {
         const { rollout } = reportOf(
-            moveMember(
-                "m1",
-                ...told("m1: x; turn 1 of 3, the leader", { kind: "turn", turn: 1, turns: 3, role: "leader" }),
-            ),
-            moveMember(
-                "m2",
-                ...told("m2: x; turn 2 of 3, a follower", { kind: "turn", turn: 2, turns: 3, role: "follower" }),
-            ),
-            moveMember(
-                "m3",
-                ...told("m3: x; turn 1 of 3, not serving now", { kind: "turn", turn: 1, turns: 3, role: "down" }),
-            ),
+            moveMember("m1", ...told({ kind: "turn", turn: 1, turns: 3, role: "leader" })),
+            moveMember("m2", ...told({ kind: "turn", turn: 2, turns: 3, role: "follower" })),
+            moveMember("m3", ...told({ kind: "turn", turn: 1, turns: 3, role: "down" })),
         );
         expect(rollout).toMatchObject([{ waves: [["m3"], ["m2"], ["m1"]], orderKnown: true }]);
     });
 
-    test.each(["the leader", "who leads"])("an unknown leader (%s)", (subject) => {
-        const unknown = told(`m1: x (${subject} is not known: no member answered)`, { kind: "leaderUnknown" });
+    test("an unknown leader", () => {
+        const unknown = told({ kind: "leaderUnknown" });
         const { rollout, unseen } = reportOf(moveMember("m1", ...unknown));
         expect(rollout).toMatchObject([{ orderKnown: false }]);
         expect(unseen).toContain("the leader of zookeeper-m1 is unknown: no member answered as the leader");
     });
 
-    test.each(["kept as recorded", "kept as it was remembered", "checked without the masters"])(
-        "a resource that could not be read (%s) has no drift",
-        (words) => {
-            const [message, fact] = told(`${words}: m1: cannot reach it\n  fix: check its power`, {
-                kind: "unreadable",
-            });
-            const report = reportOf(stepEvents("refresh", "HostConfig", "zookeeper-m1", member("m1"), message, fact));
-            expect(report).toMatchObject({ drift: [], unseen: [`zookeeper-m1: ${message.split("\n")[0] ?? ""}`] });
-            expect(renderMarkdown(report)).toContain("0 unchanged; not fully checked for drift.");
-        },
-    );
+    test("a resource that could not be read has no drift", () => {
+        const [message, fact] = told({
+            kind: "unreadable",
+        });
+        const report = reportOf(stepEvents("refresh", "HostConfig", "zookeeper-m1", member("m1"), message, fact));
+        expect(report).toMatchObject({ drift: [], unseen: [`zookeeper-m1: ${message.split("\n")[0] ?? ""}`] });
+        expect(renderMarkdown(report)).toContain("0 unchanged; not fully checked for drift.");
+    });
 
     test("a missed run is a warning of the whole report", () => {
-        const [message, fact] = told("after this change, b will miss a run. Metronome …", { kind: "missedRun" });
+        const [message, fact] = told({ kind: "missedRun" });
         const report = reportOf(
             stepEvents("update", "MetronomeJob", "a", {}, message, fact),
             stepEvents("update", "MetronomeJob", "c", {}, "about this job alone"),
@@ -105,23 +90,19 @@ describe.each([
     });
 
     test.each([
-        ["persistent volumes would be lost", false, "would be lost"],
-        ["the loss of these persistent volumes is confirmed", true, "are given up with `confirm`"],
-    ])("%s", (heading, isConfirmed, verdict) => {
+        [false, "would be lost"],
+        [true, "are given up with `confirm`"],
+    ])("the loss of volumes, confirmed: %s", (isConfirmed, verdict) => {
         const losses = [{ cause: "/db is deleted", volumes: ["a on w1", "b on w2"] }];
-        const message = `${heading}\n  because /db is deleted:\n    - a on w1\n    - b on w2\n  fix: undo it`;
-        const loss = told(message, { kind: "volumeLoss", isConfirmed, losses });
+        const loss = told({ kind: "volumeLoss", isConfirmed, losses });
         expect(reportOf(stepEvents("same", "HostConfig", "x", member("m1"), ...loss)).dangers).toEqual([
             { kind: "data", text: `persistent volumes ${verdict}, because /db is deleted: a on w1; b on w2` },
         ]);
     });
 });
 
-test("beside facts, a message in an old wording means nothing", () => {
-    const report = reportOf(
-        stepEvents("update", "MarathonApp", "web", app, "/web: restarts 4 tasks: cmd"),
-        moveMember("m1", "reworded", { kind: "leaderUnknown" }),
-    );
+test("a message without a fact means nothing", () => {
+    const report = reportOf(stepEvents("update", "MarathonApp", "web", app, "/web: restarts 4 tasks: cmd"));
     expect(report.work).toMatchObject([{ verdict: "changes", tasks: 0 }]);
 });
 

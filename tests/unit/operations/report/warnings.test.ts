@@ -119,19 +119,15 @@ test.each([
     [{ upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 } }, false],
     [{ constraints: [["hostname", "UNIQUE"]] }, false],
     [{ constraints: [["hostname", "UNIQUE"]], instances: 2 }, true],
-])(
-    "the update of an app with %j is routine: %s, and released words of --fail-on still match it",
-    (fields, isRoutine) => {
-        const app = { definition: { id: "/web", instances: 1, healthChecks: [{ protocol: "MESOS_TCP" }], ...fields } };
-        const update = step("MarathonApp", "web", app, app);
-        const message = encodeFact({ kind: "workEffect", restartedTasks: 1, text: "restarts 1 task: cmd" });
-        const urn = update.resourcePreEvent?.metadata.urn;
-        const report = reportOf(update, { diagnosticEvent: { severity: "debug", message, urn } });
-        expect(showShort(report)).toContain(isRoutine ? "No dangers found" : "Tasks: app /web restarts");
-        expect((["danger", "tasks", "loss"] as const).map((word) => findFailures(report, [word]).length)).toEqual([
-            1,
-            1,
-            isRoutine ? 0 : 1,
-        ]);
-    },
-);
+])("the update of an app with %j is routine: %s, and --fail-on tasks matches it", (fields, isRoutine) => {
+    const app = { definition: { id: "/web", instances: 1, healthChecks: [{ protocol: "MESOS_TCP" }], ...fields } };
+    const update = step("MarathonApp", "web", app, app);
+    const message = encodeFact({ kind: "workEffect", restartedTasks: 1, text: "restarts 1 task: cmd" });
+    const urn = update.resourcePreEvent?.metadata.urn;
+    const report = reportOf(update, { diagnosticEvent: { severity: "debug", message, urn } });
+    expect(showShort(report)).toContain(isRoutine ? "No dangers found" : "Tasks: app /web restarts");
+    expect((["tasks", "loss"] as const).map((word) => findFailures(report, [word]).length)).toEqual([
+        1,
+        isRoutine ? 0 : 1,
+    ]);
+});
