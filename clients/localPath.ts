@@ -29,9 +29,7 @@ export const isRelativePath = (path: string): boolean => !/^([/~]|%d|\$\{|none$|
 export function resolveLocalPath(path: string, root?: string): string {
     // ssh itself would take the home directory from the user database, not from HOME.
     if (!isRelativePath(path)) return path.replace(/^~(?=\/)/, () => homedir());
-    const inProject = resolve(root ?? findProjectFolder(), path);
-    // Up to version 1.3, such paths started at the working directory.
-    return !existsSync(inProject) && existsSync(path) ? resolve(path) : inProject;
+    return resolve(root ?? findProjectFolder(), path);
 }
 
 /** The fields of a connection that name a file. */

@@ -9,7 +9,7 @@ import { formatInstance, type InstanceRecord, parseInstance } from "../../client
 import { definitionPath, frameworkIdPath, listRecords, recordPath } from "../../clients/marathon/storage/layout";
 import { decodeMessage, encodeMessage } from "../../clients/marathon/storage/messages";
 import { isActive } from "../../clients/mesos/inventory";
-import { ZooKeeperIdStore } from "../../clients/scheduler";
+import type { FrameworkIdStore } from "../../clients/scheduler";
 import { ifNodeExists } from "../../clients/zookeeper/errors";
 import type { ZooKeeperSession } from "../../clients/zookeeper/session";
 import { nodesBelow, type NodeTree, writeNode } from "../../clients/zookeeper/tree";
@@ -116,26 +116,29 @@ export const marathonLayout: Layout = {
     },
 };
 
-/** The framework id of both stand-ins. Released ones kept it as text, in the node of the base class. */
-export class StoredFrameworkId extends ZooKeeperIdStore {
+/** The framework id of both stand-ins. */
+export class StoredFrameworkId implements FrameworkIdStore {
+    public readonly location: string;
+    private readonly path: string;
+
     public constructor(
         private readonly zookeeper: ZooKeeperSession,
-        private readonly root: string,
+        root: string,
     ) {
-        super(zookeeper, `${root}/framework-id`);
+        this.path = frameworkIdPath(root);
+        this.location = `ZooKeeper's node ${this.path}`;
     }
 
-    public override async loadId(): Promise<string | undefined> {
-        const data = await ifNodeExists(this.zookeeper.getData(frameworkIdPath(this.root)));
-        return data === undefined ? super.loadId() : decodeMessage("Text", data).value;
+    public async loadId(): Promise<string | undefined> {
+        const data = await ifNodeExists(this.zookeeper.getData(this.path));
+        return data && decodeMessage("Text", data).value;
     }
 
-    public override saveId(value: string): Promise<void> {
-        return writeNode(this.zookeeper, frameworkIdPath(this.root), encodeMessage("Text", { value }));
+    public saveId(value: string): Promise<void> {
+        return writeNode(this.zookeeper, this.path, encodeMessage("Text", { value }));
     }
 
-    public override async clearId(): Promise<void> {
-        await super.clearId();
-        await ifNodeExists(this.zookeeper.removeNode(frameworkIdPath(this.root)));
+    public async clearId(): Promise<void> {
+        await ifNodeExists(this.zookeeper.removeNode(this.path));
     }
 }

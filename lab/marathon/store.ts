@@ -73,8 +73,6 @@ export class ZooKeeperStore implements Store {
             const name = decodeURIComponent(names[0] ?? "");
             documents.set(name, JSON.parse(String(data)));
             this.written.set(name, new Map([[path, data]]));
-            // Released stand-ins stored every document under its name: this moves it to its place in the layout.
-            this.putDocument(name, documents.get(name));
         }
         return documents;
     }

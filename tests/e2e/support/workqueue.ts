@@ -158,7 +158,6 @@ export async function everyResultOnce(jobs: number): Promise<void> {
     expect(status?.summary?.production).toMatchObject({
         jobs,
         eventsAskedOfDoneJobs: jobs * EVENTS,
-        eventsMade: jobs * EVENTS,
         eventsAsked: jobs * EVENTS,
     });
     expect([status?.summary?.lost, status?.summary?.strays]).toEqual([[], []]);

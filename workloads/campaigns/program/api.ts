@@ -98,10 +98,8 @@ export interface Summary {
     readonly production?: {
         readonly jobs: number;
         readonly eventsAsked: number;
-        /** Finished jobs times `eventsPerJob`; nothing counts the events in their files. Runs that ended up to version 1.3 lack it. */
-        readonly eventsAskedOfDoneJobs?: number;
-        /** The earlier name of `eventsAskedOfDoneJobs`, which scripts may still read. */
-        readonly eventsMade: number;
+        /** Finished jobs times `eventsPerJob`; nothing counts the events in their files. */
+        readonly eventsAskedOfDoneJobs: number;
         readonly seeds: readonly [first: number, last: number];
     };
 }

@@ -80,7 +80,7 @@ ${notes.length === 0 ? "" : html`<ul>${notes}</ul>`}</div>`;
 function formatSummary(summary: Summary, run: string): Html {
     const { production, wallSec, stages, hosts, merged = [], results, differences = [] } = summary;
     const events = production
-        ? html`<p>The finished jobs were asked for ${production.eventsMade} of ${production.eventsAsked} events; the events in their files are not counted. Seeds: ${production.seeds.join(" to ")}.</p>`
+        ? html`<p>The finished jobs were asked for ${production.eventsAskedOfDoneJobs} of ${production.eventsAsked} events; the events in their files are not counted. Seeds: ${production.seeds.join(" to ")}.</p>`
         : "";
     const location = results[0]?.url?.replace(/\/[^/]*$/, "") ?? `${run}/results`;
     const reportRows = differences.slice(0, MAX_ROWS).map(({ task, files }) => [linkToLog(task), formatFiles(files)]);

@@ -29,7 +29,7 @@ campaignTest("a finished production keeps its summary, even without its results"
     rmSync(bed.current("results"), { recursive: true });
     expect((await bed.run(work)).state).toBe("passed");
     expect([bed.summary(), bed.read("results.sha256"), bed.starts()]).toEqual([
-        { ...summary, production: { ...summary.production, eventsAskedOfDoneJobs: 15 } },
+        { ...summary, production: { ...summary.production, eventsMade: undefined, eventsAskedOfDoneJobs: 15 } },
         digests,
         [],
     ]);

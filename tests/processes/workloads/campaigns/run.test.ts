@@ -21,7 +21,7 @@ for (const installation of installations) {
             expect(bed.summary()).toEqual({ name: "test", kind: "production", ...status.summary });
             expect(bed.summary()).toMatchObject({
                 hosts: { a: 5 },
-                production: { jobs: 5, eventsAsked: 15, eventsAskedOfDoneJobs: 15, eventsMade: 15, seeds: [101, 105] },
+                production: { jobs: 5, eventsAsked: 15, eventsAskedOfDoneJobs: 15, seeds: [101, 105] },
             });
             expect(spawnSync("sha256sum", ["-c", "results.sha256"], { cwd: bed.current() }).status).toBe(0);
             expect(await bed.get("metrics")).toContain('campaign_tasks{campaign="test",state="done"} 5');
@@ -79,7 +79,7 @@ campaignTest("a merge always has each finished job once, as jobs fail, are retri
         state: "passed",
         troubles: [],
         warnings: ["3 jobs failed, which maxFailedPercent allows"],
-        summary: { production: { eventsMade: 15 } },
+        summary: { production: { eventsAskedOfDoneJobs: 15 } },
     });
     await bed.post("retry?task=job-000005");
     expect(await readMerged()).toBe(seeds(1, 2, 3, 5, 7, 8));

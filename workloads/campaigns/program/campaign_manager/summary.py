@@ -93,7 +93,6 @@ def summarize(flow: Flow, strays: List[str], limit: Optional[int]) -> Json:
             "jobs": jobs,
             "eventsAsked": jobs * events,
             "eventsAskedOfDoneJobs": asked_of_done_jobs,
-            "eventsMade": asked_of_done_jobs,
             "seeds": [seed, seed + jobs - 1],
         }
         if len(plan.steps) > 1 and is_complete(flow):
