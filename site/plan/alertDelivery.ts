@@ -73,7 +73,7 @@ export function alertmanagerScrapes(config: MonitoringConfig): object[] {
 export function listAlertingAlerts(config: MonitoringConfig): Alert[] {
     // Prometheus repeats a firing alert at the first evaluation after a minute. The window holds two such attempts.
     const window = `${2 * (60 + 2 * config.everySec)}s`;
-    const runbook = "check";
+    const runbook = "alerting";
     const alerts: Alert[] = [
         {
             alert: "RuleFailing",

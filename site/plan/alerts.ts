@@ -1,6 +1,7 @@
 /** Alert rules for Prometheus. */
 import { ERROR_LIMIT } from "../../clients/discoveryReport";
 import { groupBy } from "../../common/groupBy";
+import { type Runbook, runbooks } from "./runbooks";
 
 /** The services of a site that the rules compare with what Prometheus sees. */
 export interface MonitoredServices {
@@ -64,15 +65,14 @@ export interface Alert {
     readonly expr: string;
     /** With Prometheus' templates. */
     readonly summary: string;
-    /** Page in docs/runbooks. */
-    readonly runbook: string;
+    readonly runbook: Runbook;
     /** Address of the page that shows the cause, with Prometheus' templates. @default - none */
     readonly page?: string;
     /** They tell rules of the same name apart. @default - none */
     readonly labels?: Readonly<Record<string, string>>;
 }
 
-const warning = (alert: string, runbook: string, expr: string, summary: string): Alert => ({
+const warning = (alert: string, runbook: Runbook, expr: string, summary: string): Alert => ({
     alert,
     severity: "warning",
     expr,
@@ -80,7 +80,7 @@ const warning = (alert: string, runbook: string, expr: string, summary: string):
     runbook,
 });
 
-const critical = (alert: string, runbook: string, expr: string, summary: string): Alert => ({
+const critical = (alert: string, runbook: Runbook, expr: string, summary: string): Alert => ({
     ...warning(alert, runbook, expr, summary),
     severity: "critical",
 });
@@ -102,7 +102,7 @@ function hostAlerts(
     return [
         warning(
             "HostDown",
-            "check",
+            "servers",
             `up{job="node"${permanentHosts(services)}} == 0`,
             `the node exporter on ${host} is down`,
         ),
@@ -120,19 +120,19 @@ function hostAlerts(
         ),
         warning(
             "MemoryShort",
-            "check",
+            "servers",
             `100 * node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes < ${memoryFreePercent}`,
             `${host}: only ${percent} of the memory is available`,
         ),
         warning(
             "ClockOff",
-            "check",
+            "servers",
             `abs(node_time_seconds - timestamp(node_time_seconds)) > ${clockOffsetMs / 1000}`,
             `${host}: the clock is off by ${formatValue("%.3f")} s`,
         ),
         warning(
             "UnitFailed",
-            "check",
+            "servers",
             'node_systemd_unit_state{state="failed"} == 1',
             `${host}: {{ $labels.name }} has failed`,
         ),
@@ -185,14 +185,14 @@ function mesosAlerts({ masters, agents }: MonitoredServices, { usedPercent, fail
         ),
         warning(
             "FrameworkLost",
-            "check",
+            "tasks",
             // Disconnected frameworks are also counted as inactive.
             atLeader("mesos_master_frameworks_disconnected > 0"),
             `${value} frameworks are disconnected: Mesos ends their tasks after their failover timeouts`,
         ),
         warning(
             "TasksFailing",
-            "check",
+            "tasks",
             atLeader(`increase(mesos_master_tasks_failed[10m]) > ${failedTasks}`),
             `${formatValue("%.0f")} tasks have failed within ten minutes`,
         ),
@@ -229,7 +229,7 @@ function schedulerAlerts(kind: "marathon" | "metronome"): Alert[] {
     ];
     const notServing = warning(
         "AppNotServing",
-        "check",
+        "tasks",
         "marathon_app_tasks_serving < marathon_app_instances",
         `{{ $labels.app }}: only ${value} tasks are serving, fewer than declared`,
     );
@@ -243,19 +243,19 @@ const accessAlerts: Readonly<Record<string, string>> = {
 
 function accessAlert(job: string): Alert {
     const summary = `the ${job.replace("-", " ")} on ${host} is down`;
-    return warning(accessAlerts[job] ?? "ServiceDown", "check", `probe_success{job="${job}"} == 0`, summary);
+    return warning(accessAlerts[job] ?? "ServiceDown", "servers", `probe_success{job="${job}"} == 0`, summary);
 }
 
 function discoveryAlerts(jobs: readonly string[]): Alert[] {
     const outdated = critical(
         "DiscoveryOutdated",
-        "frontend",
+        "oldData",
         "discovery_outdated == 1",
         `the {{ $labels.job }} on ${host} no longer follows Marathon, and uses old data`,
     );
     const failing = critical(
         "AppAnswersErrors",
-        "frontend",
+        "serverErrors",
         `100 * (sum by (app) (balancer_errors_last_minute) >= ${ERROR_LIMIT.count}) / sum by (app) (balancer_responses_last_minute) >= ${ERROR_LIMIT.percent}`,
         `{{ $labels.app }}: ${formatValue("%.0f")} % of its requests get a server error`,
     );
@@ -311,7 +311,7 @@ function dataAlerts({ dataSets = [] }: MonitoredServices, hours: number): Alert[
 
 const exporterAlert = warning(
     "ExporterDown",
-    "check",
+    "servers",
     'up{job!~"node|alertmanager"} == 0',
     `the exporter for {{ $labels.job }} on ${host} is down`,
 );
@@ -375,7 +375,7 @@ export function alertRules(services: MonitoredServices, thresholds: Thresholds):
                 expr,
                 for: `${thresholds.forSec}s`,
                 labels: { ...labels, severity, cluster },
-                annotations: { summary, runbook: `docs/runbooks/${runbook}.md`, page },
+                annotations: { summary, runbook: runbooks[runbook], page },
             })),
         }));
 }

@@ -51,14 +51,14 @@ export const loginAlerts: readonly Alert[] = [
         severity: "warning",
         expr: 'up{job="login"} == 0 or (login_proxy_up == 0 and login_issuer_up == 1)',
         summary: "the login proxy on {{ $labels.instance }} is down, so people cannot open the site's pages there",
-        runbook: "frontend",
+        runbook: "logins",
     },
     {
         alert: "LoginIssuerDown",
         severity: "warning",
         expr: "login_issuer_up == 0",
         summary: "{{ $labels.instance }} cannot use the issuer of logins; tokens and all work go on",
-        runbook: "frontend",
+        runbook: "logins",
     },
 ];
 

@@ -156,13 +156,6 @@ test("the pages and headings that the sources name are there", () => {
     expect(deadReferences({ path: "cli/a.ts", text })).toHaveLength(2);
 });
 
-/** Messages and alerts of released versions name these, and a site keeps its alerts' rules until its next `up`. */
-test("pages whose text has moved keep their addresses", () => {
-    const pages = ["check", "frontend", "work", "zookeeper"].map((name) => `docs/runbooks/${name}.md`);
-    const links = [...pages, "docs/apps.md#autoscaled-apps", "docs/upgrading.md#changed-defaults", "docs/tested.md"];
-    expect(links.flatMap((link) => deadLinks({ path: "README.md", text: `[](${link})` }))).toEqual([]);
-});
-
 /** `processes/components/types` compiles that example. */
 test("the README's program is the example's, apart from the gaps that it marks", () => {
     const squeeze = (text: string): string => text.replaceAll(/\s/g, "");

@@ -1,5 +1,5 @@
 /** `monitoring`: files on hosts, targets, alert rules, and errors. */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import type { RuleGroup } from "../../../site/plan/alerts";
@@ -106,9 +106,7 @@ test("every rule has a unique name in its group, a severity, and an existing run
     const all = rules.flatMap((group) => group.rules);
     expect(all.length).toBeGreaterThan(25);
     for (const { annotations, labels, for: time } of all) {
-        expect(["check", "masters", "agents", "rescue", "storage", "backup", "frontend", "secrets"]).toContain(
-            /^docs\/runbooks\/(\w+)\.md$/.exec(annotations.runbook)?.[1],
-        );
+        expect(existsSync(annotations.runbook.replace(/#.*/, ""))).toBe(true);
         expect(labels.cluster).toBe("small");
         expect(time).toBe("60s");
     }
