@@ -226,7 +226,6 @@ export class ProviderServer {
         const type = this.typeOf(request);
         const news = await this.decodeInputs(request);
         const context = createContext(request, log);
-        for (const warning of news.warnings) context.log("warning", `${context.name}: ${warning}`);
         const olds = request.hasOlds() ? decodeStruct(request.getOlds()).value : {};
         const previous = Object.keys(olds).length > 0 ? olds : undefined;
         const checked = news.failures.length > 0 ? news : await type.check(news.value, previous, context);

@@ -18,8 +18,6 @@ import {
 
 export interface InputFindings {
     readonly failures: readonly CheckFailure[];
-    /** Properties that do not exist. They are ignored, as by earlier versions. */
-    readonly warnings: readonly string[];
     /** Paths of values that the schema declares secret. */
     readonly secrets: readonly Path[];
 }
@@ -38,7 +36,6 @@ const CHECKS: Readonly<Record<NonNullable<TypeSpec["type"]>, { readonly name: st
 
 class InputChecker {
     public readonly failures: CheckFailure[] = [];
-    public readonly warnings: string[] = [];
     public readonly secrets: Path[] = [];
 
     public constructor(private readonly types: Types) {}
@@ -60,9 +57,7 @@ class InputChecker {
             else if (!name.startsWith("__")) {
                 const fix =
                     suggestName(name, Object.keys(properties)) ?? `there are ${Object.keys(properties).join(", ")}`;
-                this.warnings.push(
-                    `${formatPath([...path, name])}: there is no such property, so it is ignored; ${fix}`,
-                );
+                this.refuse([...path, name], `there is no such property; ${fix}`);
             }
         }
     }

@@ -22,8 +22,7 @@ function checkSchedulerSource(kind: "marathon" | "metronome", { site, hosts }: C
     const sources = (["image", "packageFile", "tarball"] as const).filter((field) => config[field] !== undefined);
     const [first] = sources;
     const given = [...sources, ...(hasPackage ? ["package"] : []), ...(config.existing ? ["existing"] : [])];
-    // Released stack files may have `tarball` beside the last two.
-    if (first !== undefined && first !== "tarball" && given.length > 1)
+    if (first !== undefined && given.length > 1)
         report.addError("SCHEDULER_SOURCE", `${kind}.${first}`, "a server has only one source", {
             value: given,
             allowed: "one of `image`, `tarball`, `packageFile`, `package` and `existing`",

@@ -13,8 +13,8 @@ test.each(["lab/Pulumi.lab.yaml", "tests/sites/Pulumi.hybrid.yaml", "tests/sites
         for (const { type, name, inputs } of ours) {
             const resource = resources[type];
             if (resource === undefined) throw new Error(`the schema has no ${type}`);
-            const { failures, warnings } = checkInputs(resource, types, inputs as Properties);
-            expect({ type, name, failures, warnings }).toEqual({ type, name, failures: [], warnings: [] });
+            const { failures } = checkInputs(resource, types, inputs as Properties);
+            expect({ type, name, failures }).toEqual({ type, name, failures: [] });
         }
     },
     60_000,

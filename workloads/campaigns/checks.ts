@@ -118,7 +118,6 @@ function checkSeeds({ workloads: { productions } }: SiteConfig, report: Report):
     });
 }
 
-/** Only a warning, because released versions accepted it. */
 function checkFolders(site: SiteConfig, report: Report): void {
     const byFolder = groupBy(
         listCampaigns(site),
@@ -126,7 +125,7 @@ function checkFolders(site: SiteConfig, report: Report): void {
     );
     for (const [first, ...others] of byFolder.values())
         for (const { kind, name, config } of others)
-            report.addWarning(
+            report.addError(
                 "CAMPAIGN_DIR",
                 formatPath(["workloads", kind, name, "dir"]),
                 `${formatPath(["workloads", first.kind, first.name])} has the same folder on ${config.host}`,

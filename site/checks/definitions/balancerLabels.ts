@@ -1,7 +1,4 @@
-/**
- * The labels of apps, as the site's load balancers will read them. All findings are warnings: Marathon runs such an app, and released
- * versions have accepted it.
- */
+/** The labels of apps, as the site's load balancers will read them. */
 import type { Labels } from "../../../clients/marathon/balancer/labelReader";
 import {
     type BalancedPort,
@@ -76,8 +73,9 @@ export function checkBalancerLabels({ site, items, jobs }: DeclaredWork, report:
         for (const { kind: effect, label, message, isAboutValue, ...details } of findings) {
             // Only the load balancers will know the value of a secret.
             if (isAboutValue && secretsIn(app.labels[label] ?? "").length > 0) continue;
-            const code = effect === "refused" ? "PORT_NOT_SERVED" : "LABEL_IGNORED";
-            report.warn(code, `${source}/labels/${label}`, message, details);
+            const path = `${source}/labels/${label}`;
+            if (effect === "refused") report.refuse("PORT_NOT_SERVED", path, message, details);
+            else report.warn("LABEL_IGNORED", path, message, details);
         }
         for (const { label, message, fix } of findPlainLogins(app, balancer))
             report.warn("LOGIN_PLAIN_TEXT", `${source}/labels/${label}`, message, { fix });

@@ -1,7 +1,4 @@
-/**
- * The rules about apps that hold for pods and jobs too, where their servers have none. All findings are warnings: released versions
- * have accepted these definitions.
- */
+/** The rules about apps that hold for pods and jobs too, where their servers have none. */
 import { Findings } from "../../../clients/definitions/finding";
 import {
     checkBlankCommand,
@@ -26,7 +23,7 @@ function checkHealth(check: JsonObject, endpoints: readonly JsonObject[], at: st
         const { endpoint } = asObject(check[kind]);
         const protocols = endpoints.find(({ name }) => name === endpoint)?.["protocol"];
         if (Array.isArray(protocols) && protocols.includes("udp") && !protocols.includes("tcp"))
-            findings.warn("POD_CHECK_UDP", `${at}/${kind}/endpoint`, "is a UDP port, but the check connects by TCP", {
+            findings.refuse("POD_CHECK_UDP", `${at}/${kind}/endpoint`, "is a UDP port, but the check connects by TCP", {
                 value: endpoint,
                 fix: "check another endpoint, or set protocol: [udp, tcp] if this one serves both",
             });
@@ -71,14 +68,17 @@ function checkRun({ cmd, env, artifacts, taskKillGracePeriodSeconds }: JsonObjec
 }
 
 export function checkPodsAndJobs({ items, jobs }: DeclaredWork, report: DefinitionReport): void {
-    const warn = (kind: "POD" | "JOB", source: string, check: (findings: Findings) => void): void => {
+    const run = (kind: "POD" | "JOB", source: string, check: (findings: Findings) => void): void => {
         const findings = new Findings();
         check(findings);
-        for (const { code, path, message, value, allowed, fix } of findings.all)
-            report.addWarning({ code: code.replace("APP", kind), path: source + path, message, value, allowed, fix });
+        for (const { severity, code, path, message, value, allowed, fix } of findings.all) {
+            const issue = { code: code.replace("APP", kind), path: source + path, message, value, allowed, fix };
+            if (severity === "refused") report.addError(issue);
+            else report.addWarning(issue);
+        }
     };
     for (const { kind, definition, source } of items)
-        if (kind === "pod") warn("POD", source, (findings) => checkPod(definition, findings));
+        if (kind === "pod") run("POD", source, (findings) => checkPod(definition, findings));
     for (const { definition, source } of jobs)
-        warn("JOB", source, (findings) => checkRun(asObject(definition["run"]), findings));
+        run("JOB", source, (findings) => checkRun(asObject(definition["run"]), findings));
 }

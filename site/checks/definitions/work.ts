@@ -39,7 +39,11 @@ export class DefinitionReport {
     ) {}
 
     public refuse(code: string, path: string, message: string, details?: IssueDetails): void {
-        this.issues.push(makeIssue(code, path, message, details));
+        this.addError(makeIssue(code, path, message, details));
+    }
+
+    public addError(issue: Issue): void {
+        this.issues.push(issue);
     }
 
     /** For what the servers accept and somebody may want. */

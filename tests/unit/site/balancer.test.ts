@@ -27,14 +27,21 @@ const appWith = (labels: object) => ({
     labels: { HAPROXY_GROUP: "external", ...labels },
 });
 
-function checkApp(app: object, loadBalancer: object = {}): readonly Issue[] {
+function judgeApp(app: object, loadBalancer: object = {}): Record<"errors" | "warnings", readonly Issue[]> {
     const planned = planSite(siteWith(loadBalancer));
     if ("issues" in planned) throw new Error(JSON.stringify(planned.issues));
     const apps = [{ path: "apps/web.json", text: JSON.stringify(app, undefined, 1) }];
     const sources = { apps, jobs: [], config: () => undefined, hasSecret: () => true };
     const result = planWork(planned.site, planned.plan, sources, (names) => names);
-    if ("issues" in result) throw new Error(JSON.stringify(result.issues));
-    return result.work.warnings.filter(({ path }) => path.includes("/labels/"));
+    if ("issues" in result) return { errors: result.issues, warnings: [] };
+    return { errors: [], warnings: result.work.warnings.filter(({ path }) => path.includes("/labels/")) };
+}
+
+/** @returns the warnings about an app that is accepted */
+function checkApp(app: object, loadBalancer?: object): readonly Issue[] {
+    const { errors, warnings } = judgeApp(app, loadBalancer);
+    expect(errors).toEqual([]);
+    return warnings;
 }
 
 function render(app: object, loadBalancer: object = {}, takenPorts: number[] = []) {
@@ -73,13 +80,13 @@ describe("check and the load balancer agree", () => {
         ["BALANCE", "uri"],
     ])("%s = %j: the port is not served", (...[name, value, more]) => {
         const app = appWith({ ...more, [`HAPROXY_0_${name}`]: value });
-        const warnings = checkApp(app, { tls: false });
-        expect(codesOf(warnings)).toEqual([["PORT_NOT_SERVED", `HAPROXY_0_${name}`]]);
-        expect(warnings[0]).toMatchObject({ file: "apps/web.json", line: expect.any(Number) as number });
-        expect(warnings[0]?.fix ?? warnings[0]?.allowed).toBeDefined();
+        const { errors } = judgeApp(app, { tls: false });
+        expect(codesOf(errors)).toEqual([["PORT_NOT_SERVED", `HAPROXY_0_${name}`]]);
+        expect(errors[0]).toMatchObject({ file: "apps/web.json", line: expect.any(Number) as number });
+        expect(errors[0]?.fix ?? errors[0]?.allowed).toBeDefined();
         const { text, faults } = render(app, { tls: false });
         expect(text).not.toContain("web_0");
-        expect(faults).toEqual([expect.stringContaining(warnings[0]?.message ?? "")]);
+        expect(faults).toEqual([expect.stringContaining(errors[0]?.message ?? "")]);
     });
 
     test.each<[string, string, string]>([
@@ -112,8 +119,8 @@ describe("check and the load balancer agree", () => {
 
 test("every label that is not implemented is named", () => {
     const labels = UNSUPPORTED_LABELS.map((name) => `HAPROXY_0_${name}`);
-    const warnings = checkApp(appWith(Object.fromEntries(labels.map((label) => [label, "x"]))));
-    expect(warnings.map(({ path }) => path.split("/").at(-1)).sort()).toEqual(labels.sort());
+    const issues = labels.flatMap((label) => Object.values(judgeApp(appWith({ [label]: "x" }))).flat());
+    expect(issues.map(({ path }) => path.split("/").at(-1))).toEqual(labels);
     // marathon-lb has 59 labels for a port, and two more templates that its manual lists as labels.
     expect(new Set([...SUPPORTED_LABELS, ...UNSUPPORTED_LABELS]).size).toBe(61);
 });
@@ -125,10 +132,10 @@ test("labels without a group are named; those for other load balancers are not j
 
 test("no message shows a password, and a secret may stand for the hash", () => {
     const app = appWith({ ...named, HAPROXY_0_AUTH: "staff:ops:hunter2", HAPROXY_AUTH: "staff:ops:hunter2" });
-    expect(JSON.stringify([checkApp(app), render(app)])).not.toContain("hunter2");
+    expect(JSON.stringify([judgeApp(app), render(app)])).not.toContain("hunter2");
     const HAPROXY_0_AUTH = "staff:ops:${secret:web-hash}";
     expect(checkApp(appWith({ ...named, HAPROXY_0_AUTH, HAPROXY_0_REDIRECT_TO_HTTPS: "true" }), withTls)).toEqual([]);
-    expect(checkApp(appWith({ HAPROXY_0_AUTH }))[0]?.message).toContain("passwords need HTTP");
+    expect(judgeApp(appWith({ HAPROXY_0_AUTH })).errors[0]?.message).toContain("passwords need HTTP");
 });
 
 test.each<[object, string | undefined]>([

@@ -235,7 +235,6 @@ describe("a pod gets the warnings of an app, which their fixes remove", () => {
     test.each([
         ["POD_CHECK_PATH apps/a.json/containers(0)/healthCheck/http/path", web({}, http("up")), web({}, http("/up"))],
         ["POD_CHECK_NEVER_KILLS", web({}, { ...http("/"), maxConsecutiveFailures: 0 }), web({}, http("/"))],
-        ["POD_CHECK_UDP", web({ protocol: ["udp"] }), web({ protocol: ["udp", "tcp"] })],
         [
             "POD_FIXED_PORT apps/a.json/scheduling/upgrade",
             web({ hostPort: 31500 }),
@@ -244,5 +243,10 @@ describe("a pod gets the warnings of an app, which their fixes remove", () => {
     ])("%s", (warning, faulty, fixed) => {
         expect(said({ "apps/a.json": faulty })).toEqual([expect.stringContaining(`warned: ${warning}`)]);
         expect(said({ "apps/a.json": fixed })).toEqual([]);
+    });
+
+    test("what is an error in an app is one in a pod", () => {
+        expect(said({ "apps/a.json": web({ protocol: ["udp"] }) })).toEqual([expect.stringMatching(/^POD_CHECK_UDP/)]);
+        expect(said({ "apps/a.json": web({ protocol: ["udp", "tcp"] }) })).toEqual([]);
     });
 });

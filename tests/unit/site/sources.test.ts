@@ -40,6 +40,8 @@ test("an image must be pinned, and be the only source", () => {
     });
     for (const other of [{ tarball: image }, { packageFile: image }, { package: { version: "1" } }])
         expect(planSite(siteWith({ image, ...other }))).toMatchObject({ issues: [{ code: "SCHEDULER_SOURCE" }] });
+    const both = siteWith({ tarball: image, package: { version: "1" } });
+    expect(planSite(both)).toMatchObject({ issues: [{ code: "SCHEDULER_SOURCE" }] });
 });
 
 test("only root reads the registry's login, and a new one restarts nothing", () => {

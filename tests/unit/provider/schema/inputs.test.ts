@@ -16,7 +16,7 @@ const definition = { id: "/web", cmd: "serve", anything: [1, { goes: true }] };
 test("valid inputs have no findings", async () => {
     const server = { urls: ["http://10.0.0.1:8080"], features: ["vips"] };
     const findings = await check("MarathonApp", { definition, server, timeoutSec: 60, onFailure: "rollBack" });
-    expect(findings).toMatchObject({ failures: [], warnings: [], secrets: [] });
+    expect(findings).toMatchObject({ failures: [], secrets: [] });
 });
 
 test("values that a preview does not know yet are accepted", async () => {
@@ -37,10 +37,9 @@ test.each<[string, string, Properties, string, string]>([
     expect((await check(type, inputs)).failures).toEqual([{ property, reason }]);
 });
 
-test("a misspelt property is a warning with the right name, because earlier versions ignored it", async () => {
-    const { failures, warnings } = await check("MesosQuota", { role: "services", limit: { cpus: 2 } });
-    expect(failures).toEqual([]);
-    expect(warnings).toEqual(['limit: there is no such property, so it is ignored; did you mean "limits"?']);
+test("a misspelt property is refused with the right name", async () => {
+    const { failures } = await check("MesosQuota", { role: "services", limit: { cpus: 2 } });
+    expect(failures).toEqual([{ property: "limit", reason: 'there is no such property; did you mean "limits"?' }]);
 });
 
 test("passwords are found wherever they are declared", async () => {

@@ -141,10 +141,10 @@ test.each<[string, string[]]>([
     expect(listWarnings({ [`${pilot} command`]: `sim {seed} {output} ${text}` }).map(({ fix }) => fix)).toEqual(fixes);
 });
 
-test("warns about two campaigns in one folder of one host", () => {
+test("refuses two campaigns in one folder of one host", () => {
     const shared = { [`${pilot} dir`]: "/data/x", [`${pass1} dir`]: "/data//x/" };
-    expect(listWarnings(shared)).toMatchObject([{ code: "CAMPAIGN_DIR" }]);
-    expect(listWarnings({ ...shared, [`${pass1} host`]: "mesos1" })).toEqual([]);
+    expect(faultsOf(siteWith(shared))).toMatchObject([{ code: "CAMPAIGN_DIR" }]);
+    expect(faultsOf(siteWith({ ...shared, [`${pass1} host`]: "mesos1" }))).toEqual([]);
 });
 
 test.each([
