@@ -28,7 +28,7 @@ export interface ServiceWork {
     /** Whether the jobs end with this unit of the service. */
     readonly hasJobs: (unit: string) => boolean;
     /** @param status its `/status.json`, possibly from an older version. @returns undefined if that does not say */
-    readonly countRunning: (status: JsonObject) => { readonly count: number; readonly isExact: boolean } | undefined;
+    readonly countRunning: (status: JsonObject) => number | undefined;
     /** @returns a clause such as "starts a new run: …"; undefined if finished work still counts after the change */
     readonly describeFreshStart: (before: ServiceFiles, after: ServiceFiles) => string | undefined;
 }

@@ -14,11 +14,8 @@ import type { BuildOptions } from "./verb";
 
 const TOO_OLD = "the build store is too old for this\n  fix: run `pulumi-mesos up`";
 
-async function readListing(store: ReleasesClient, build: string): Promise<Listing> {
-    const listing = (await store.readLedger(build)) ?? { runs: await store.listRuns(build) };
-    if (listing.runs === undefined) throw new UserError(TOO_OLD);
-    return { ...listing, runs: listing.runs };
-}
+const readListing = async (store: ReleasesClient, build: string): Promise<Listing> =>
+    (await store.readLedger(build)) ?? { runs: await store.listRuns(build) };
 
 /** A tag stands for its runs on all builders. */
 function listSubjects(version: string, listings: readonly Listing[]): Subject[] {

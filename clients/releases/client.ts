@@ -39,9 +39,11 @@ export class ReleasesClient {
         return JSON.parse(text) as T;
     }
 
-    /** @returns the newest first; undefined from a store up to version 1.2 */
-    public listRuns(build: string): Promise<PublishedRun[] | undefined> {
-        return this.read(`${encodeURIComponent(build)}.json`);
+    /** @returns the newest first */
+    public async listRuns(build: string): Promise<PublishedRun[]> {
+        const runs = await this.read<PublishedRun[]>(`${encodeURIComponent(build)}.json`);
+        if (runs !== undefined) return runs;
+        throw new UserError(`the build store at ${this.url} is too old for this\n  fix: run \`pulumi-mesos up\` first`);
     }
 
     /** @returns undefined from a store up to version 1.3 */

@@ -34,9 +34,8 @@ export async function describeLostJobs(
     const start = `${service.host}: the ${event} of ${nameOf(service)} loses`;
     if (running === undefined)
         return [`${start} its running jobs; their number is unknown, because its status could not be read`];
-    if (running.count === 0) return [];
-    if (!running.isExact) return [`${start} its running jobs; this version does not report how many there are`];
-    return [`${start} ${formatCount(running.count, "running job")}`];
+    if (running === 0) return [];
+    return [`${start} ${formatCount(running, "running job")}`];
 }
 
 /** @returns warnings about an update */

@@ -35,7 +35,7 @@ function testProduction(release: string): void {
 
     test("a production continues after the upgrade, and repeats no finished job", async () => {
         const [results, processes] = [await awaitHalfDone(), await listProcesses()];
-        expect(mesos(site, "preview")).toContain("production pilot loses its running jobs; this version does not");
+        expect(mesos(site, "preview")).toContain("production pilot loses its running jobs; their number is unknown");
         mesos(site, ...UP, "--refresh");
         await expectNoJobRepeated(site, results);
         expect(await listProcesses()).toEqual(processes);

@@ -94,10 +94,9 @@ function compareRuns(before: Run, after: Run): string | undefined {
 
 export const campaignWorkTraits: ServiceWork = {
     hasJobs: (unit) => !unit.startsWith(handOverUnit("")),
-    countRunning({ tasks, running }) {
-        const count = asObject(tasks)["running"];
-        // Versions up to 1.2 have no list of running jobs, and count the queued ones too.
-        return typeof count === "number" ? { count, isExact: Array.isArray(running) } : undefined;
+    countRunning(status) {
+        const count = asObject(status["tasks"])["running"];
+        return typeof count === "number" && Array.isArray(status["running"]) ? count : undefined;
     },
     describeFreshStart(before, after) {
         try {

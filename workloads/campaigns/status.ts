@@ -3,25 +3,20 @@ import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../
 import { resourcePrefix } from "../../site/serviceKinds";
 import { listTroubles, type ReportedWork, type WorkCause, type WorkState } from "../../site/workloads/work";
 import { campaignProjectName } from "./plan";
-import { isMakeflow, listNotes, listTexts, summarizeCampaign } from "./readers";
+import { isOutdated, listNotes, listTexts, summarizeCampaign } from "./readers";
 import type { CampaignPlan } from "./types";
 
 /** The tasks of a campaign mostly fail for one reason. */
 const MAX_FAILURES = 3;
 const EVIDENCE_LINES = 5;
 
-function listFailures(status: JsonObject, { kind, name, member }: CampaignPlan): WorkCause[] {
+function listFailures(status: JsonObject, { kind, name }: CampaignPlan): WorkCause[] {
     const ended = objectsIn(asObject(status["summary"])["failures"]);
     const readEvidence = (task: unknown): string[] =>
         asString(ended.find((failure) => failure["task"] === task)?.["lastLines"])
             .split("\n")
             .filter(Boolean)
             .slice(-EVIDENCE_LINES);
-    if (isMakeflow(status))
-        return ended.slice(0, MAX_FAILURES).map(({ task, log }) => ({
-            text: `Task ${asString(task)} has failed. Its log is ${asString(status["run"])}/${asString(log)} on ${member.host}.`,
-            evidence: readEvidence(task),
-        }));
     return objectsIn(status["failures"])
         .slice(0, MAX_FAILURES)
         .map(({ cause, count, tasks, hosts }) => {
@@ -39,8 +34,6 @@ function findFix(status: JsonObject, { kind, name, member }: CampaignPlan): stri
     const { state } = status;
     const tasks = asObject(status["tasks"]);
     const run = `pulumi-mesos run ${kind}/${name}`;
-    if (state === "failed" && isMakeflow(status))
-        return "remove the cause; `pulumi-mesos up` then upgrades the campaign and retries";
     const differs = asObject(status["summary"])["verdict"] === "differs";
     const published = asString(asObject(status["release"])["run"]);
     if (differs && published !== "")
@@ -62,6 +55,7 @@ function findFix(status: JsonObject, { kind, name, member }: CampaignPlan): stri
 }
 
 function describeCampaign(status: JsonObject, campaign: CampaignPlan): WorkState {
+    if (isOutdated(status)) return summarizeCampaign(status);
     const page = {
         text: `Its page is ${campaign.link ?? campaign.url}.`,
         evidence: listNotes(status).slice(1),

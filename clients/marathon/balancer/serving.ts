@@ -55,9 +55,8 @@ async function askBalancer(url: string, route: Route, app: string | undefined): 
     try {
         const target = `${url.replace(/\/$/, "")}${REPORT_PATH}${query}`;
         const { response, text } = await requestText(target, { headers: {}, route }, TIMEOUT_MS);
-        // HAProxy redirects when the program that configures it does not answer, and had no backend for the report before 1.2.0.
+        // HAProxy redirects when the program that configures it does not answer.
         if (response.statusCode === 302) return { url, kind: "dead", reason: "pulumi-mesos-balance does not run" };
-        if (response.statusCode === 503) return { url, kind: "old" };
         if (response.statusCode !== 200) return { url, kind: "dead", reason: `HTTP ${response.statusCode}` };
         const { isOutdated, isStarting, group, hasTls, apps } = asObject(JSON.parse(text));
         if (apps === undefined) return { url, kind: "old" };

@@ -86,17 +86,14 @@ export class HostData {
         if (spec === undefined)
             throw new UserError(`${host} does not answer, or is not among the hosts of the data ${name}`);
         const command = `${dataPaths.program} ${verb} ${dataPaths.settings(name)}`;
-        return String(
-            await runPython(spec, `data ${name}`, command, { timeoutSec, input: Buffer.from(JSON.stringify(request)) }),
-        );
-    }
-
-    /** @returns undefined on a host that still has the program of version 1.2, which answers with the unknown verb in quotes */
-    private runIfKnown(host: string, verb: string, request?: object): Promise<string | undefined> {
-        return this.run(host, verb, LIST_SEC, request).catch((error: unknown) => {
-            if (error instanceof UserError && error.message.endsWith(`: '${verb}'`)) return undefined;
-            throw error;
-        });
+        const input = Buffer.from(JSON.stringify(request));
+        try {
+            return String(await runPython(spec, `data ${name}`, command, { timeoutSec, input }));
+        } catch (error) {
+            // The program names a verb that it does not know in quotes.
+            if (!(error instanceof UserError && error.message.endsWith(`: '${verb}'`))) throw error;
+            throw new UserError(`${host} has the backup program of an older version; run up first`);
+        }
     }
 
     /** @returns the hosts that lack restic and its settings, as after a reinstallation */
@@ -136,18 +133,15 @@ export class HostData {
 
     /** The same, with the sizes of older snapshots too, which takes longer. */
     public measureSnapshots(): Promise<readonly Snapshot[]> {
-        return this.askForSnapshots(
-            async (host) => (await this.runIfKnown(host, "measure")) ?? this.run(host, "snapshots", LIST_SEC),
-        );
+        return this.askForSnapshots((host) => this.run(host, "measure", LIST_SEC));
     }
 
     /**
-     * @returns the number of files that are newer than the snapshot; undefined if the host cannot tell
+     * @returns the number of files that are newer than the snapshot
      * @throws {UserError} if the host cannot read the snapshot, or has no room for it
      */
-    public async probe(transfer: Transfer): Promise<number | undefined> {
-        const answer = await this.runIfKnown(transfer.host, "probe", transfer);
-        return answer === undefined ? undefined : Number(answer);
+    public async probe(transfer: Transfer): Promise<number> {
+        return Number(await this.run(transfer.host, "probe", LIST_SEC, transfer));
     }
 
     /** @param acceptsDamage puts the intact files in place even if others cannot be read */
@@ -160,7 +154,6 @@ export class HostData {
 
     /** Shuts out the host's predecessors, and all other copies of the restored sources. */
     public async claim(host: string, sources: readonly string[]): Promise<void> {
-        if ((await this.runIfKnown(host, "claim", { sources })) === undefined)
-            throw new UserError(`${host} has the backup program of an older version; run up`);
+        await this.run(host, "claim", LIST_SEC, { sources });
     }
 }

@@ -34,7 +34,7 @@ export async function probeTransfers(
         const { host, path, snapshot, existing } = transfer;
         const count = await store.probe(transfer);
         if (count === 0 || existing !== "replace") return [];
-        const files = count === undefined ? "any file" : formatCount(count, "file");
+        const files = formatCount(count, "file");
         progress.log(
             `warning: data ${store.set.name} on ${host}: ${path} would lose the changes to ${files} since ${describeSnapshot(snapshot)}`,
         );

@@ -26,8 +26,8 @@ const UNKNOWN_SIZE = { cpus: 0.001, memMiB: 0, diskMiB: 0, gpus: 0 };
  */
 export function describeOccupants(workers: readonly Worker[], facts: WorkerFacts, nowMs: number): Occupant[] {
     const sizes = new Map(facts.sizes.map((size) => [size.name, resourcesOfSize(size)]));
-    const lifeCoreSec = ({ size, launchedMs, since }: Worker): number =>
-        ((sizes.get(size)?.cpus ?? 1) * Math.max(0, nowMs - (launchedMs ?? since))) / 1000;
+    const lifeCoreSec = ({ size, launchedMs }: Worker): number =>
+        ((sizes.get(size)?.cpus ?? 1) * Math.max(0, nowMs - launchedMs)) / 1000;
     return [...groupBy(workers, ({ project }) => project)].flatMap(([project, own]) => {
         const role = facts.roleOf(project);
         const findWork = indexWork(facts.backlogs.get(project)?.flatMap(({ jobs = [] }) => jobs) ?? [], nowMs);

@@ -3,8 +3,7 @@ import type { KnownTask } from "../../../programs/service/tasks";
 export interface Worker extends KnownTask {
     readonly project: string;
     readonly size: string;
-    /** Undefined for workers of version 1.2 and before. */
-    readonly launchedMs?: number | undefined;
+    readonly launchedMs: number;
     /** Whether it finishes its jobs when it is asked to leave. Mesos kills workers of version 1.3 and before after ten seconds. */
     readonly canFinish: boolean;
     /** Of the host that it was sent to, by `markOfHost`. @default - it asks a catalog for its manager */
@@ -30,13 +29,12 @@ export function createWorkerId(
 
 /** Undefined for an id that {@link createWorkerId} cannot have created. */
 export function parseWorkerId(id: string): Omit<Worker, keyof KnownTask> | undefined {
-    const [, size, host, mark, time, encoded] =
-        /^([^.]+)\.[^.]+?(?:(?:-h(\d+))?(-f)?-([0-9a-z]+))?\.(.+)$/.exec(id) ?? [];
-    if (size === undefined || encoded === undefined) {
+    const [, size, host, mark, time, encoded] = /^([^.]+)\.[^.]+?(?:-h(\d+))?(-f)?-([0-9a-z]+)\.(.+)$/.exec(id) ?? [];
+    if (size === undefined || time === undefined || encoded === undefined) {
         return undefined;
     }
     try {
-        const launchedMs = time === undefined ? undefined : parseInt(time, 36) * 1000;
+        const launchedMs = parseInt(time, 36) * 1000;
         const hostMark = host === undefined ? undefined : Number(host);
         return { size, project: decodeURIComponent(encoded), launchedMs, canFinish: mark !== undefined, hostMark };
     } catch {

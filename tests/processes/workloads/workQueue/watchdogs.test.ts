@@ -127,11 +127,11 @@ test("the framework reports a hung worker, and one that Mesos has ended for its 
         tracker.updateTask({ task_id: { value }, state: "TASK_RUNNING" }, 0);
         tracker.updateTask({ task_id: { value }, state: "TASK_FAILED", ...cause }, 1000);
     };
-    fail("small.1.a", { reason: "REASON_CONTAINER_LIMITATION_MEMORY" });
-    fail("small.2.a", { message: "Command exited with status 77" });
+    fail("small.1-1.a", { reason: "REASON_CONTAINER_LIMITATION_MEMORY" });
+    fail("small.2-1.a", { message: "Command exited with status 77" });
     tracker.setBacklogs(backlogs, 2000);
     expect(tracker.describeMemoryKills()).toEqual([expect.stringMatching(/^a: a worker of the size small has run/)]);
-    expect(tracker.lastError).toBe("small.2.a: the worker hung and was ended");
+    expect(tracker.lastError).toBe("small.2-1.a: the worker hung and was ended");
     tracker.setBacklogs([], 3000);
     expect(tracker.describeMemoryKills()).toEqual([]);
 });

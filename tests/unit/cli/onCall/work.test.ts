@@ -87,24 +87,14 @@ describe("the work of the examples", () => {
         return found;
     }
 
-    test.each<[string, number, number, string[], string, string]>([
-        ["running", 4, 0, [], "busy", "running, 4 of 10 tasks done"],
-        ["passed", 10, 0, [], "ok", "passed, 10 of 10 tasks done"],
-        ["running", 4, 1, [], "failing", "running, 4 of 10 tasks done, 1 failed"],
-        ["failed", 0, 0, ["in.txt is missing"], "failing", "failed, 0 of 10 tasks done: in.txt is missing"],
-        ["checking", 0, 0, ["in.txt is missing"], "busy", "checking, 0 of 10 tasks done: in.txt is missing"],
-        ["checking", 4, 0, ["the proxy has expired"], "failing", "checking, 4 of 10 tasks done: the proxy has expired"],
-    ])(
-        "a campaign of version 1.2 that is %s with %i done, %i failed and troubles %p is %s",
-        (state, done, failed, troubles, expected, text) => {
-            const status = { state, troubles, tasks: { total: 10, done, failed } };
-            expect(find("production").describe(status)).toMatchObject({
-                state: expected,
-                text,
-                progress: { used: done, total: 10 },
-            });
-        },
-    );
+    test("a campaign counts its tasks, unless it runs version 1.2", () => {
+        const status = { state: "running", tasks: { total: 10, done: 4, failed: 1 } };
+        expect(find("production").describe({ ...status, failures: [] })).toMatchObject({
+            text: "running, 4 of 10 tasks done, 1 failed",
+            progress: { used: 4, total: 10 },
+        });
+        expect(find("production").describe(status).text).toContain("run `pulumi-mesos up` first");
+    });
 
     test.each<[JsonObject, string, string | undefined]>([
         [{ state: "running", troubles: ["no task has been able to start"] }, "failing", 'why "Work Queue"'],

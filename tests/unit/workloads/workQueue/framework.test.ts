@@ -177,8 +177,8 @@ test("keeps running workers after a restart, and launches only missing ones", as
     setWaitingTasks(3);
     await startFramework(new MemoryIdStore("framework-1"));
     await until(() => callsOf("RECONCILE").length > 0);
-    sendUpdate("small.aaa.alirelval_same", "TASK_RUNNING");
-    sendUpdate("small.bbb.alirelval_same", "TASK_RUNNING");
+    sendUpdate("small.aaa-1.alirelval_same", "TASK_RUNNING");
+    sendUpdate("small.bbb-1.alirelval_same", "TASK_RUNNING");
     sendOffers(offer("1", 8));
     await until(() => callsOf("DECLINE").length > 0);
     expect(launchedTasks()).toEqual([]);
@@ -197,7 +197,7 @@ test("waits for the workers on agents that have yet to register with a new maste
     master.mesos.recovered.clear();
     await until(() => callsOf("RECONCILE").length === 5);
     expect(callsOf("RECONCILE").at(-1)).toMatchObject({ reconcile: { tasks: [] } });
-    sendUpdate("small.aaa.alirelval_same", "TASK_RUNNING");
+    sendUpdate("small.aaa-1.alirelval_same", "TASK_RUNNING");
     await until(() => callsOf("REVIVE").length > 0);
     sendOffers(offer("3", 8));
     await until(() => launchedTasks().length > 0);

@@ -248,18 +248,18 @@ describe("workers", () => {
                 launchedMs: expect.closeTo(Date.now(), -5) as number,
                 canFinish: true,
             });
-            expect(parseWorkerId(`small.0a1b2c3d4e.${encodeURIComponent(project)}`)).toEqual({
-                size: "small",
-                project,
-                canFinish: false,
-            });
             // Version 1.3
             expect(parseWorkerId(`small.0a1b2c3d4f-tr2ab0.${encodeURIComponent(project)}`)).toMatchObject({
                 project,
                 canFinish: false,
             });
         }
-        expect(["x", "a.b", "a..c", "a.b.%"].map(parseWorkerId)).toEqual([undefined, undefined, undefined, undefined]);
+        expect(["x", "a.b", "a..c", "a.b-1.%"].map(parseWorkerId)).toEqual([
+            undefined,
+            undefined,
+            undefined,
+            undefined,
+        ]);
     });
     test("that fail in a row are reported, until one works", () => {
         const tracker = createTracker();

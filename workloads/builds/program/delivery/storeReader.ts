@@ -54,20 +54,10 @@ export class StoreReader {
 
     /** For a store up to version 1.3, which serves no ledger. */
     public async readOldOrders(build: string): Promise<BuildOrders> {
-        const runs = (await new ReleasesClient(this.url).listRuns(build)) ?? (await this.listOldestRuns(build));
+        const runs = await new ReleasesClient(this.url).listRuns(build);
         const released = isCandidate({ build }) ? [] : runs.filter(({ standing }) => standing === "released");
         const latestFirst = released.sort((a, b) => Number(b.isLatest) - Number(a.isLatest));
         return { runs, succession: latestFirst.map(({ run }) => run) };
-    }
-
-    private async listOldestRuns(build: string): Promise<StoredRun[]> {
-        // A store up to version 1.2 holds nothing back.
-        return (await this.listFolder(`releases/${build}`))
-            .filter((name) => name.startsWith(`${build}-`) && name.endsWith(".json"))
-            .map((name) => basename(name, ".json"))
-            .sort()
-            .reverse()
-            .map((run) => ({ build, run, version: "", standing: "released", isNeeded: false, isLatest: false }));
     }
 
     /**

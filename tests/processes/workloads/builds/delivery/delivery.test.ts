@@ -24,11 +24,16 @@ let server: Server;
 let url: string;
 let delivery: Delivery;
 let nowMs = 0;
-/** Of the runs 1, 2 and so on. The store is one of version 1.3, or without any, of 1.2. */
+/** Of the runs 1, 2 and so on. Without any, all runs are released. The store is one of version 1.3. */
 let standings: Standing[] = [];
 
 const has = (...programs: string[]): boolean => spawnSync("bash", ["-c", `type ${programs.join(" ")}`]).status === 0;
 const testIf = (condition: boolean): jest.It => (condition ? test : test.skip);
+
+const listReleased = (build: string): object[] =>
+    listNames(join(store, "releases", build))
+        .filter((name) => name.startsWith(`${build}-`) && name.endsWith(".json"))
+        .map((name) => ({ build, run: name.replace(/\.json$/, ""), standing: "released" }));
 
 beforeAll(async () => {
     await buildPackages(top);
@@ -41,8 +46,11 @@ beforeAll(async () => {
             wasHeld: true,
             isNeeded: standing === "held",
         }));
-        if (path === "/releases/daily.el9.json" && runs.length > 0)
-            return [200, "application/json", JSON.stringify(runs.reverse())];
+        const build = /^\/releases\/([^/]+)\.json$/.exec(path)?.[1];
+        if (build !== undefined) {
+            const listed = build === "daily.el9" && runs.length > 0 ? runs : listReleased(build);
+            return [200, "application/json", JSON.stringify(listed.reverse())];
+        }
         return path.startsWith("/store/")
             ? answerStorePath(store, path.slice("/store".length))
             : answerDelivery(request, out, delivery);
