@@ -41,7 +41,7 @@ export interface Pipeline extends Job {
     readonly jobs: readonly string[];
 }
 
-export function runProgram(cwd: string, env: NodeJS.ProcessEnv, program: string, ...args: string[]): Promise<Job> {
+function runProgram(cwd: string, env: NodeJS.ProcessEnv, program: string, ...args: string[]): Promise<Job> {
     const child = spawn(program, args, { cwd, env, stdio: ["ignore", "pipe", "pipe"], timeout: 900_000 });
     let log = "";
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (data: Buffer) => (log += data.toString()));
@@ -173,11 +173,10 @@ function describeEvent(name: string, trigger: Trigger, token: string): object {
     };
 }
 
-/** Runs the jobs that the trigger starts, one after the other. @param stack of a job with a matrix */
+/** Runs the jobs that the trigger starts, one after the other. */
 export async function runGithubWorkflows(
     request: MergeRequest,
     trigger: Trigger,
-    stack?: string,
 ): Promise<Pipeline & { summary: string }> {
     const { repository, scratch, settings, protectedSettings } = request;
     const summary = join(scratch, "summary.md");
@@ -205,7 +204,7 @@ export async function runGithubWorkflows(
         for (const [name, { if: condition = "true", environment, steps }] of Object.entries(workflow.jobs)) {
             const secrets =
                 environment === "site" && event !== "pull_request" ? { ...settings, ...protectedSettings } : settings;
-            const contexts = { github, inputs, secrets, vars: settings, matrix: { stack } };
+            const contexts = { github, inputs, secrets, vars: settings };
             if (!evaluate(condition, contexts)) continue;
             const { status, log } = await runGithubJob(request, steps, { commit, contexts, env });
             pipeline = {

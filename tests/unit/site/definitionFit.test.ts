@@ -246,7 +246,9 @@ describe("a pod gets the warnings of an app, which their fixes remove", () => {
     });
 
     test("what is an error in an app is one in a pod", () => {
-        expect(said({ "apps/a.json": web({ protocol: ["udp"] }) })).toEqual([expect.stringMatching(/^POD_CHECK_UDP/)]);
+        expect(said({ "apps/a.json": web({ protocol: ["udp"] }) })).toEqual([
+            expect.stringMatching(/^refused: POD_CHECK_UDP/),
+        ]);
         expect(said({ "apps/a.json": web({ protocol: ["udp", "tcp"] }) })).toEqual([]);
     });
 });

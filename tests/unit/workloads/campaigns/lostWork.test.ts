@@ -17,7 +17,7 @@ const change = (changes: Tree, status?: unknown) =>
 
 test.each([
     [{ tasks: { running: 1 }, running: [{}] }, /^store1: the restart of production pilot loses 1 running job$/],
-    [{ tasks: { running: 975 } }, /loses its running jobs; this version does not report how many there are$/],
+    [{ tasks: { running: 975 } }, /loses its running jobs; their number is unknown/],
     ["<html>", /their number is unknown/],
     [idle, /^$/],
 ])("a restart with the status %j", async (status, expected) => {
