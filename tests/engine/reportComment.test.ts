@@ -41,14 +41,14 @@ afterEach(async () => {
     stack.remove();
 });
 
-/** With a wrong passphrase, so only a recorded preview works. @returns the exit status */
+/** Without a backend, so only a recorded preview works. @returns the exit status */
 async function comment(server: keyof typeof variables, ...more: string[]): Promise<unknown> {
     const args = ["report", "-s", "test", "-C", stack.dir, "--comment", ...more];
     const child = spawn(process.execPath, [join(root, "cli", "pulumi-mesos.mjs"), ...args], {
         env: {
             ...stack.env(),
             GITHUB_STEP_SUMMARY: undefined,
-            PULUMI_CONFIG_PASSPHRASE: "wrong",
+            PULUMI_BACKEND_URL: "nosuch://backend",
             ...variables[server](url),
         },
         stdio: "ignore",
