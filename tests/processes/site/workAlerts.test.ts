@@ -34,7 +34,9 @@ const NAMES = [
 ];
 const withPromtool = hostTest("promtool", "python3");
 const { builds, campaigns } = planOf(releaseSite()).workloads;
-const [storeUrl, campaignUrl] = [builds?.url ?? "", campaigns[0]?.url ?? ""];
+const [storeUrl = "", campaignUrl = ""] = [builds?.url, campaigns[0]?.url].map((url) =>
+    url?.replace("http:", "https:"),
+);
 const monitorsOf = (changes: Tree) => planOf(releaseSite(changes)).monitoring?.monitors ?? [];
 const usualMonitors = monitorsOf({});
 

@@ -41,7 +41,6 @@ const LDAP_GROUP = "CN=physics,OU=groups";
                 tls: { port: ports.https },
             },
             pages: {
-                tls: { mode: "required" },
                 domain: DOMAIN,
                 login: {
                     issuer: issuer.url,
