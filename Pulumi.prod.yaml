@@ -40,11 +40,11 @@ config:
         alma9: {id: 00000000-0000-0000-0000-000000000002}
       keyPairs:
         alice-mesos: {publicKey: ssh-ed25519 AAAA CHANGE-ME}
-      security:
-        admins: [203.0.113.0/26] # administrators and pipelines
-        clients: [203.0.113.64/26] # the grid's gateways, and the login nodes for dds-submit
-        webClients: [203.0.113.128/25] # physicists: the load balancers and the pages only
-        hostNetworks: [198.51.100.0/24] # virtual machines and bare metal
+    firewall: # for the security groups, and for nftables on bare metal
+      admins: [203.0.113.0/26] # administrators and pipelines
+      clients: [203.0.113.64/26] # the grid's gateways, and the login nodes for dds-submit
+      webClients: [203.0.113.128/25] # physicists: the load balancers and the pages only
+      hostNetworks: [198.51.100.0/24] # virtual machines and bare metal
     hosts:
       "alimesos[01-03]":
         kind: openstack

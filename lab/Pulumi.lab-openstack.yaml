@@ -19,7 +19,7 @@ config:
         debian: {name: debian-12.1}
       keyPairs:
         hybrid: {publicKeyFile: /var/lib/pulumi-mesos/hybrid/id_ed25519.pub}
-      security: {admins: [10.77.0.1/32], hostNetworks: [10.77.0.0/24, 10.214.0.0/24]}
+    firewall: {admins: [10.77.0.1/32, 10.214.0.1/32], hostNetworks: [10.77.0.0/24, 10.214.0.0/24]} # this machine, in both networks
     hosts:
       "os[1-3]":
         kind: openstack

@@ -8,6 +8,7 @@ config:
       privateKeyFile: /var/lib/pulumi-mesos/lab/id_ed25519
       knownHostsFile: /var/lib/pulumi-mesos/lab/known_hosts
     distribution: {kind: apt, package: mesos} # the hosts' sources.list names the lab's repository
+    firewall: {admins: [10.213.0.1/32], clients: [10.213.0.1/32], webClients: []} # this machine and its browser
     hosts:
       "bm[1-3]": {kind: bareMetal, address: "10.213.0.[11-13]", zone: [zone-a, zone-b, zone-c]}
       "bm[4-6]": {kind: bareMetal, address: "10.213.0.[14-16]", zone: [zone-a, zone-b, zone-c]}

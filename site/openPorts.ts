@@ -2,10 +2,9 @@
 import { groupBy } from "../common/groupBy";
 import { hostUses } from "./checks/hostUses";
 import { effectiveAudience } from "./plan/audiences";
-import { metronomeNetworks } from "./plan/firewall";
 import { formatPort, listFurtherPorts } from "./plan/furtherPorts";
 import type { SitePlan } from "./plan/types";
-import { type Audience, valueOf } from "./ports";
+import { type Audience, type Port, valueOf } from "./ports";
 import type { SiteConfig } from "./schema";
 import { serviceKinds } from "./serviceKinds";
 
@@ -17,35 +16,49 @@ export interface OpenPorts {
     readonly protection: string;
 }
 
-/** Who passes the site's security groups. */
-const audiences: Readonly<Record<Exclude<Audience, "metronomeClients" | "frontPage">, string>> = {
-    everybody: "the site's hosts, administrators and clients",
-    web: "the site's hosts, administrators, clients and web clients",
-    hosts: "the site's hosts",
-    hostsAndClients: "the site's hosts and clients",
-    people: "administrators and clients",
-    monitors: "monitors and administrators",
-    agentClients: "masters, monitors and administrators",
-    ensemble: "ZooKeeper's members",
-    ensembleAndMonitors: "ZooKeeper's members and monitors",
-    ownHost: "its own host",
-    loopback: "its own host",
-};
+const HOSTS = "the site's hosts";
 
-/** Its own firewall guards it, also on a host without security groups. */
-const describeMetronomeClients = (site: SiteConfig): string =>
-    `${["the site's services that need it", ...metronomeNetworks(site)].join(", ")}, but not tasks`;
+/** Names only the networks that the site has. */
+function describeAudience(site: SiteConfig, { audience: declared, excludesTasks }: Port): string {
+    const { firewall, frontPage, metronome } = site;
+    const ifListed = (networks: readonly string[] = [], title: string) => (networks.length === 0 ? [] : [title]);
+    const admins = ifListed(firewall.admins, "administrators");
+    const clients = ifListed(firewall.clients, "clients");
+    const jobNetworks = new Set([...(metronome?.access.networks ?? []), ...firewall.admins]);
+    const members: Readonly<Record<Audience, readonly string[]>> = {
+        public: ["everybody"],
+        everybody: [HOSTS, ...admins, ...clients],
+        web: [HOSTS, ...admins, ...clients, "web clients"],
+        hosts: [HOSTS],
+        hostsAndClients: [HOSTS, ...clients],
+        people: [...admins, ...clients],
+        monitors: ["monitors", ...admins],
+        agentClients: ["masters", "monitors", ...admins],
+        frontPage: [frontPage?.from.join(", ") ?? ""],
+        metronomeClients: [["the site's services that need it", ...jobNetworks].join(", ")],
+        ensemble: ["ZooKeeper's members"],
+        ensembleAndMonitors: ["ZooKeeper's members", "monitors"],
+        ownHost: ["its own host"],
+        loopback: ["its own host"],
+    };
+    const names = members[effectiveAudience(site, declared)];
+    const text =
+        names.length === 0
+            ? "SSH tunnels"
+            : [names.slice(0, -1).join(", "), names.at(-1)].filter(Boolean).join(" and ");
+    return excludesTasks === undefined ? text : `${text}, but not tasks`;
+}
 
-/** A service that runs both with and without the site's security groups is listed for each. */
+/** A service that runs both on filtered and on open hosts is listed for each. */
 export function listOpenPorts(site: SiteConfig, plan: SitePlan): OpenPorts[] {
-    const grouped = new Set(
-        plan.instances.filter(({ securityGroups }) => securityGroups.length > 0).map(({ host }) => host),
-    );
-    const anybody = `everybody who can reach the ${grouped.size === 0 ? "hosts" : "bare-metal hosts"}`;
-    const describeAudience = (audience: Audience, host: string): string => {
-        if (audience === "metronomeClients") return describeMetronomeClients(site);
-        if (audience === "frontPage") return site.frontPage?.from.join(", ") ?? "";
-        return grouped.has(host) || audience === "loopback" ? audiences[audience] : anybody;
+    const machines = new Map(plan.instances.map(({ host, securityGroups }) => [host, securityGroups.length > 0]));
+    const isEnforced = (host: string): boolean => machines.get(host) ?? site.firewall.bareMetal === "filtered";
+    const describeAccess = (port: Port, host: string): string => {
+        // The front page checks addresses itself.
+        const isClosed = port.excludesTasks !== undefined || ["frontPage", "loopback"].includes(port.audience);
+        if (isClosed || isEnforced(host)) return describeAudience(site, port);
+        if (machines.has(host)) return "whoever your own security groups admit";
+        return `everybody who can reach the ${machines.size === 0 ? "hosts" : "bare-metal hosts"}`;
     };
     const entries = hostUses(site).flatMap(({ host, role, ports }) =>
         ports
@@ -53,13 +66,13 @@ export function listOpenPorts(site: SiteConfig, plan: SitePlan): OpenPorts[] {
             .map((port) => ({
                 service: port.title ?? (role === "task" || role === "bastion" ? role : serviceKinds()[role].title),
                 port: String(valueOf(port)),
-                openTo: describeAudience(effectiveAudience(site, port.audience), host),
+                openTo: describeAccess(port, host),
                 protection: port.protection,
             })),
     );
     for (const { name, ports, hosts, from } of listFurtherPorts(site)) {
-        if (![...hosts].some((host) => grouped.has(host))) continue;
-        const openTo = from.map((source) => (source === "hosts" ? audiences.hosts : source)).join(", ");
+        if (![...hosts].some(isEnforced)) continue;
+        const openTo = from.map((source) => (source === "hosts" ? HOSTS : source)).join(", ");
         for (const port of ports)
             entries.push({ service: name, port: formatPort(port), openTo, protection: "up to its program" });
     }

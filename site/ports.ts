@@ -1,6 +1,6 @@
 /**
- * Where services run, and the ports that they listen on. This one declaration feeds the checks for collisions, the security groups
- * and the list of open ports.
+ * Where services run, and the ports that they listen on. This one declaration feeds the checks for collisions, the security groups,
+ * the hosts' own rules and the list of open ports.
  */
 import type { ServiceKindName } from "./serviceKinds";
 
@@ -10,6 +10,8 @@ export type Audience =
     | "everybody"
     /** Web clients too. Only for HTTP ports at which nobody can run or change anything without a login. */
     | "web"
+    /** The whole world, with `firewall.publicApps`; otherwise like `web`. */
+    | "public"
     /** The networks of `frontPage.from`, and those who check its health. */
     | "frontPage"
     | "hosts"
@@ -36,7 +38,15 @@ export interface Port {
     readonly offset?: number;
     /** It also receives UDP. @default false */
     readonly hasUdp?: true;
+    /** An agent offers it to tasks, which may use UDP, or have it forwarded to their containers. @default false */
+    readonly isOffered?: true;
     readonly audience: Audience;
+    /**
+     * No task may connect, not even from a host or a network of its audience. This holds on every host, whatever `firewall` says.
+     * `except`: users who may connect from such an agent, besides root, the user for SSH and the audience's services.
+     * @default - tasks count as their hosts
+     */
+    readonly excludesTasks?: { readonly except: readonly string[] } | undefined;
     /** What keeps others from using it, for the list of open ports. */
     readonly protection: string;
     /** @default - the title of the kind of service */

@@ -5,6 +5,7 @@ import { backupSchema, rehearsalSchema } from "./schema/backup";
 import { certificatesSchema } from "./schema/certificates";
 import { discoverySchema, loadBalancerSchema } from "./schema/discovery";
 import { distributionSchema, pythonSchema, releaseArchive } from "./schema/distribution";
+import { firewallSchema } from "./schema/firewall";
 import { frontPageSchema } from "./schema/frontPage";
 import { hostFilesSchema } from "./schema/hostFiles";
 import { hostsSchema, siteSshSchema } from "./schema/hosts";
@@ -127,6 +128,7 @@ const fieldsBeforeWorkloads = {
         ),
     certificates: certificatesSchema.prefault({}),
     secrets: secretsSchema.optional(),
+    firewall: firewallSchema,
     openstack: openstackSchema.optional(),
     hosts: hostsSchema,
     hostFiles: hostFilesSchema,

@@ -7,6 +7,7 @@ import { workloadTraits } from "./workloads/traits";
 export type ServiceKindName = Service["kind"];
 
 const kindsBeforeWorkloads: Readonly<Record<string, ServiceKind>> = {
+    firewall: { title: "firewall", servers: "timer", resource: "firewall", restartSec: 5 },
     zookeeper: {
         title: "ZooKeeper",
         isName: true,
@@ -36,7 +37,6 @@ const kindsBeforeWorkloads: Readonly<Record<string, ServiceKind>> = {
         restartSec: 40,
         job: { name: "marathon", from: "exporter" },
     },
-    firewall: { title: "firewall", servers: "timer", resource: "firewall", restartSec: 5 },
     metronome: {
         title: "Metronome",
         isName: true,

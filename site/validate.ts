@@ -5,9 +5,9 @@ import { checkAuthorizedKeys } from "./checks/authorizedKeys";
 import { checkAutoscale } from "./checks/autoscale";
 import { checkBackup } from "./checks/backup";
 import { checkBackupData } from "./checks/backupData";
-import { checkClientNetworks } from "./checks/clients";
 import { checkDiscovery } from "./checks/discovery";
 import { checkDistributions } from "./checks/distributions";
+import { checkFirewall } from "./checks/firewall";
 import { checkFlags } from "./checks/flags";
 import { checkFrameworks } from "./checks/frameworks";
 import { checkFrontPage } from "./checks/frontPage";
@@ -43,6 +43,7 @@ import { expandHosts, type Host } from "./plan/hosts";
 import { checkRehearsal, omitDroppedErrors, rehearseSite } from "./plan/rehearsal";
 import { withTaskUsers } from "./plan/taskUsers";
 import type { SiteConfig, SiteDeclaration } from "./schema";
+import { describeMoves } from "./upgrade/movedNetworks";
 import { siteSchema } from "./workloads/siteSchema";
 import { workloads } from "./workloads/workload";
 
@@ -64,7 +65,7 @@ const checks: readonly Check[] = [
     checkReferences,
     checkDomains,
     checkOpenStack,
-    checkClientNetworks,
+    checkFirewall,
     checkFurtherPorts,
     checkVirtualMachines,
     checkZooKeeper,
@@ -145,7 +146,12 @@ function sortKeys(config: unknown): unknown {
 export function validateSite(value: unknown): ValidatedSite {
     const spelling = correctSpellings(sortKeys(value));
     const { site, hosts, issues, warnings } = validateConfig(spelling.config);
-    return { site, hosts, issues: mergeRepeated([...spelling.issues, ...issues]), warnings: mergeRepeated(warnings) };
+    return {
+        site,
+        hosts,
+        issues: mergeRepeated([...spelling.issues, ...issues]),
+        warnings: mergeRepeated([...describeMoves(value), ...warnings]),
+    };
 }
 
 /** The section in which an error has looked for a name. The repair may have dropped an entry that has errors of its own. */

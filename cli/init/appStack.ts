@@ -92,6 +92,9 @@ function advise(name: string, reader: string | undefined, source: Source): strin
         (reader === undefined ? `Then write \`reader: ${name}\` under masters.existing in Pulumi.${name}.yaml.\n` : "");
     return [
         seesOutput || site.authentication.http === false ? "" : logs,
+        site.firewall.clients.length === 0
+            ? `\nThe site admits no client yet: add the team's network to firewall.clients in Pulumi.${stack}.yaml, and run up there.\n`
+            : "",
         hasBastion(routeToScheduler(source, "marathon"))
             ? "\nThe site is behind a bastion: add `ssh.proxyJump` for it (docs/bastions.md).\n"
             : "",

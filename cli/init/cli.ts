@@ -170,9 +170,7 @@ async function readCloudSite(
     const { image, flavor } = choice;
     process.stdout.write(`machines get the image "${image.name ?? image.id}" and the flavor ${flavor.name}\n`);
     if (text === EXAMPLE_ADMINS)
-        process.stderr.write(
-            `warning: openstack.security.admins is an example; replace ${text} with your own network\n`,
-        );
+        process.stderr.write(`warning: firewall.admins is an example; replace ${text} with your own network\n`);
     const keyFile = resolveLocalPath(`${answers.privateKeyFile}.pub`);
     const publicKey = existsSync(keyFile) ? parsePublicKeys(readSourceFile(keyFile))?.[0] : undefined;
     return renderStack(answers, renderVirtualParts(answers, { ...choice, project, admins, publicKey }));

@@ -41,9 +41,9 @@ const renderSection = (
       failureDomains: {${zones.map((zone) => `${quote(zone)}: {}`).join(", ")}}
       images:
         base: {id: ${quote(image.id)}} # ${quote(image.name ?? "")}
-${publicKey === undefined ? renderKeyPair(name, privateKeyFile) : ""}      security:
-        admins: [${admins.join(", ")}] # the machine that runs Pulumi must be in one of these networks
-        hostNetworks: [${suggestNetworks([], [...masters, ...agents]).join(", ")}] # of registered hosts; every address in them may reach the ports for the site's hosts
+${publicKey === undefined ? renderKeyPair(name, privateKeyFile) : ""}    firewall: # docs/security.md
+      admins: [${admins.join(", ")}] # the machine that runs Pulumi must be in one of these networks
+      hostNetworks: [${suggestNetworks([], [...masters, ...agents]).join(", ")}] # of registered hosts; every address in them may reach the ports for the site's hosts
 `;
 
 /** A quarter of the memory and half of the disk are left to the system. */

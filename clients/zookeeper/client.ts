@@ -22,7 +22,7 @@ export interface ZooKeeperClient {
      * Removes a node with all its descendants.
      * @throws {ZooKeeperError} when a node belongs to another owner
      */
-    removeSubtree(servers: readonly string[], path: string, owner: Credential): Promise<void>;
+    removeSubtree(servers: readonly string[], path: string, owner: Credential, route: Route): Promise<void>;
     /**
      * Gives each of two owners the permissions of both.
      * @returns the number of changed nodes
@@ -149,8 +149,8 @@ export const zookeeperClient: ZooKeeperClient = {
                 throw error;
             },
         ),
-    removeSubtree: (servers, path, owner) =>
-        withSession({ servers, openTimeoutMs: OPEN_MS }, [owner], async (session) => {
+    removeSubtree: (servers, path, owner, route) =>
+        withSession(sessionOptionsVia(servers, route), [owner], async (session) => {
             if (await session.nodeExists(path)) await removeSubtree(session, path);
         }),
     shareOwnership: (subtree, owners) => changeOwners(subtree, owners, (acl) => sharedAcl(acl, owners.map(toDigest))),

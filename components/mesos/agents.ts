@@ -2,8 +2,8 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { ServerArgs } from "../../provider/sdk";
 import type { HostSpec } from "../../site/plan/types";
-import { waitForRegistration } from "../shared/outputs";
 import { createHostConfig, type SiteContext } from "../shared/serviceHost";
+import { MAX_REGISTRATIONS, registerInTurn } from "../shared/throttle";
 import { declaredDeployment } from "../shared/volumeGuard";
 import type { IMesosMasters } from "./masters";
 
@@ -18,12 +18,6 @@ export interface AgentPoolArgs {
     readonly marathon?: ServerArgs;
     readonly site: SiteContext;
 }
-
-/**
- * Registrations of a pool that are in progress at the same time. The engine works on fewer at once, and each that waits keeps its
- * request and its promises in memory: several GiB for ten thousand hosts.
- */
-const MAX_REGISTRATIONS = 256;
 
 export interface IAgentPool {
     /**
@@ -40,24 +34,12 @@ export function createAgents(parent: pulumi.Resource, { agents, masters, maratho
         createHostConfig(agent, site, { parent, dependsOn: masters.ready }, { marathon });
     // Virtual machines wait for each other's agents, so those cannot wait for a free registration.
     const limit = agents.some(({ host }) => site.hosts.get(host)?.machine !== undefined) ? Infinity : MAX_REGISTRATIONS;
-    const first = agents.slice(0, limit).map(createAgent);
+    const finished = registerInTurn(agents, createAgent, limit);
     // The check of volumes comes before the other agents are registered, and must not take them for removed.
     for (const agent of agents.slice(limit)) declaredDeployment(parent).services.push(agent);
-    // Shared by all of the following loops: each takes the next agent.
-    const remaining = agents.slice(limit).values();
-    const createAfter = async (previous: pulumi.Resource): Promise<void> => {
-        await waitForEnd(previous);
-        for (const agent of remaining) await waitForEnd(createAgent(agent));
-    };
-    const finished = Promise.all(first.map(createAfter)).then(() => undefined);
     rollouts.set(parent, finished);
     return { registered: agents.length > MAX_REGISTRATIONS ? finished : undefined };
 }
 
 /** Resolves when the engine has finished with every agent of the pool. */
 export const waitForAgents = (pool: pulumi.Resource): Promise<void> => rollouts.get(pool) ?? Promise.resolve();
-
-/** Also resolves when the registration fails: the engine then ends the run. */
-async function waitForEnd(resource: pulumi.Resource): Promise<void> {
-    await waitForRegistration(resource).catch(() => undefined);
-}

@@ -35,7 +35,7 @@ export const describePlannedRule = (
 export function reportUndeclaredRule(group: string, rule: SecurityGroupRule): void {
     const text = `the undeclared rule ${rule.id} admits ${describeRule(rule)}`;
     void pulumi.log.warn(
-        `security group ${group}: ${text}\n  fix: declare it in openstack.security, or run \`openstack security group rule delete ${rule.id}\``,
+        `security group ${group}: ${text}\n  fix: declare it in firewall.ports, or run \`openstack security group rule delete ${rule.id}\``,
     );
     void pulumi.log.debug(encodeFact({ kind: "drift", name: group }, text));
 }

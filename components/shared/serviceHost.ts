@@ -38,6 +38,8 @@ export interface SiteContext {
     readonly lacksAddresses?: boolean;
     /** Order in which virtual machines are replaced. @default - the site has none */
     readonly turns?: Turns;
+    /** The hosts' own rules, by host, once they admit every host of the site. @default - there are none */
+    readonly firewalls?: Promise<ReadonlyMap<string, pulumi.Resource>> | undefined;
     /** The site's own scripts, which run before services are configured. @default - there are none */
     readonly setup?: {
         stepsOf(host: string): readonly pulumi.Resource[];
@@ -95,6 +97,8 @@ export function createHostConfig(
         siteVersions: site.packages?.findSiteVersions(spec),
         cluster,
     };
+    const order = (firewall?: pulumi.Resource): ReturnType<typeof orderDependencies> =>
+        orderDependencies(spec.host, firewall === undefined ? dependencies : [...dependencies, firewall], site, pool);
     const service = new HostConfig(
         scopedName(opts.parent, `${resourcePrefix(spec)}-${spec.host}`),
         isPacking && site.lacksAddresses !== true
@@ -102,7 +106,9 @@ export function createHostConfig(
             : inputs,
         {
             parent: opts.parent,
-            dependsOn: orderDependencies(spec.host, dependencies, site, pool),
+            // Only its own host's rules become a dependency in the state, so that they are removed after it.
+            dependsOn:
+                site.firewalls?.then<pulumi.Resource[]>((firewalls) => order(firewalls.get(spec.host))) ?? order(),
             protect: protectIf(protect),
         },
     );
@@ -166,7 +172,7 @@ export function orderDependencies(
     dependencies: readonly pulumi.Resource[],
     { gate, turns }: Pick<SiteContext, "gate" | "turns">,
     pool?: string,
-): pulumi.Input<pulumi.Input<pulumi.Resource>[]> {
+): pulumi.Resource[] | Promise<pulumi.Resource[]> {
     // Without virtual machines there is nothing to wait for, not even a promise.
     if (gate === undefined || turns === undefined) return [...dependencies];
     return gate.then(() => turns.orderDependencies(host, dependencies, pool));

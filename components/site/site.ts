@@ -1,7 +1,7 @@
 /** Registers the resources of a planned site. */
 import * as pulumi from "@pulumi/pulumi";
 import type { MastersArgs, RouteArgs } from "../../provider/sdk";
-import type { HostSetupPlan, SchedulerPlan, SitePlan } from "../../site";
+import type { HostSetupPlan, SitePlan } from "../../site";
 import { findLeavingServers } from "../../site/deployed/leaving";
 import { DeployedPackages } from "../../site/deployed/packages";
 import { listElasticPools, listPoolHosts } from "../../site/plan/elastic";
@@ -15,7 +15,6 @@ import { type AgentPoolArgs, type IAgentPool, waitForAgents } from "../mesos/age
 import type { IMesosMasters, MesosMastersArgs } from "../mesos/masters";
 import { OperatorSettings } from "../mesos/operatorSettings";
 import { FrameworkRelays } from "../mesos/frameworkRelays";
-import { MetronomeFirewall } from "../metronome/metronomeFirewall";
 import { MetronomeWork } from "../metronome/metronomeWork";
 import { FrontPages } from "../monitoring/frontPages";
 import { LoginProxies } from "../monitoring/loginProxies";
@@ -23,6 +22,7 @@ import type { MonitoringArgs } from "../monitoring/monitors";
 import type { SiteCloud } from "../openstack";
 import type { ProgramCloud } from "../openstack/programCloud";
 import { SiteCertificates } from "../shared/certificates";
+import { Firewall } from "../shared/firewalls";
 import { settleFormerServices } from "../shared/formerServices";
 import { type IHost, routeArgs } from "../shared/host";
 import type { HostSetup, HostSetupArgs } from "../shared/hostSetup";
@@ -164,7 +164,8 @@ export class Site {
             metronome: routeArgs(routeToScheduler(site, "metronome"), machines.hosts),
         };
         const marathon = this.servers.marathon && endpointArgs(this.servers.marathon, this.readSecret);
-        this.context = { ...hosts, marathon, setup: setup && this.createSetup(setup, hosts) };
+        const context = { ...hosts, marathon, setup: setup && this.createSetup(setup, hosts) };
+        this.context = { ...context, firewalls: this.createFirewalls(context) };
         if (plan.authorizedKeys !== undefined) new TeamKeys(scoped("keys"), plan, this.context, options);
         this.zookeeper = this.createZooKeeper();
         this.masters = this.createMasters();
@@ -314,22 +315,16 @@ export class Site {
     private createScheduler(kind: SchedulerKind): IScheduler {
         const { zookeeper, masters, context } = this;
         const scheduler = this.plan.schedulers.find((candidate) => candidate.kind === kind);
-        const after = kind === "metronome" ? this.createFirewalls(scheduler) : [];
-        const args = scheduler && { ...scheduler, zookeeper, masters, after, site: context };
+        const args = scheduler && { ...scheduler, zookeeper, masters, site: context };
         this.schedulers[kind] = args === undefined ? { ready: [] } : this.layout.scheduler(kind, args, this.options);
         return this.schedulers[kind];
     }
 
-    /** @returns those on Metronome's own hosts, which it must not start without */
-    private createFirewalls(metronome: SchedulerPlan | undefined): pulumi.Resource[] {
+    private createFirewalls(site: SiteContext): SiteContext["firewalls"] {
         const { firewalls: members = [] } = this.plan;
-        if (metronome === undefined || members.length === 0) return [];
-        const { ready } = new MetronomeFirewall(
-            this.scoped("firewall"),
-            { members, site: this.context },
-            this.optionsFor("metronome"),
-        );
-        return ready.filter((_, index) => metronome.members.some(({ host }) => host === members[index]?.host));
+        if (members.length === 0) return undefined;
+        const formerParent = this.layout.optionsFor("metronome").parent;
+        return new Firewall(this.scoped("firewall"), { members, site, formerParent }, this.options).loaded;
     }
 
     /** @returns the load balancers */

@@ -11,9 +11,9 @@ export const siteSettings = {
         images: { debian: { name: "IMAGE" } },
         // A key pair of this name in Nova.
         keyPairs: { admin: {} },
-        // The network of the machine that runs Pulumi, which must be able to reach the machines' addresses.
-        security: { admins: ["10.0.0.0/24"] },
     },
+    // The network of the machine that runs Pulumi, which must be able to reach the machines' addresses.
+    firewall: { admins: ["10.0.0.0/24"] },
 };
 
 /** The site waits for each machine to boot, and records its host keys. */

@@ -35,7 +35,9 @@ export async function prepareHosts(
     const patternFor = (type: string, name: string): string => `**${type}::${qualifyName(site.recorded?.name, name)}`;
     const withSteps = new Set(listSetupSections(site.site).flatMap(({ hosts }) => hosts.filter(isChosen)));
     const tools = (site.plan.dataBackups ?? []).filter(({ host }) => isChosen(host));
-    const hasNew = services.targets.length > services.recorded.length;
+    // A pattern among the recorded ones has a new parent.
+    const hasNew =
+        services.targets.length > services.recorded.length || services.recorded.some((urn) => urn.startsWith("**"));
     const needsCertificates = hasNew || (only === undefined && listExpiredCertificates(state.resources).length > 0);
     const newSecrets = listNewSecrets(site, state);
     // The restore of a whole site installs restic together with ZooKeeper.

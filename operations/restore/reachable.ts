@@ -60,15 +60,22 @@ export interface ReachableServices {
     readonly silentHosts: readonly string[];
 }
 
+/** With the rules of their hosts, which the services depend on. */
 export function selectTargets(site: RescueSite, targets: readonly string[], specs: readonly HostSpec[]): string[] {
-    const names = new Set(specs.map((spec) => serviceName(site, spec)));
+    const hosts = new Set(specs.map(({ host }) => host));
+    const firewalls = (site.plan.firewalls ?? []).filter(({ host }) => hosts.has(host));
+    const names = new Set([...specs, ...firewalls].map((spec) => serviceName(site, spec)));
     return targets.filter((target) => names.has(nameOf(target)));
 }
 
 export async function findReachableServices(site: RescueSite, { resources }: StackState): Promise<ReachableServices> {
     const recorded = resources
         .filter(({ type }) => type === SERVICE)
-        .map(({ urn, inputs }) => ({ ...(inputs as unknown as Pick<HostSpec, "host" | "connection">), urn }));
+        .map(({ urn, inputs }) => ({
+            ...(inputs as unknown as Pick<HostSpec, "host" | "connection">),
+            // The first run moves these to another parent.
+            urn: urn.replace(/^.*:MetronomeFirewall\$/, "**"),
+        }));
     const planned = listServices(site.plan).map((spec) => ({
         ...spec,
         urn: `**${SERVICE}::${serviceName(site, spec)}`,

@@ -95,7 +95,7 @@ export async function checkAddressGroups(api: OpenStack): Promise<Obstacle | und
     if (found.kind === "unknown" || found.value.includes("security-groups-remote-address-group")) return undefined;
     return {
         reason: "the cloud has no address groups",
-        fix: "in openstack.security, replace `addressGroups` with `hostNetworks`",
+        fix: "replace openstack.security.addressGroups with firewall.hostNetworks",
     };
 }
 

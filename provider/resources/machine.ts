@@ -108,7 +108,7 @@ class Boot {
                 host,
                 "boot",
                 `the machine did not boot within ${BOOT_TIMEOUT_SEC} s: ${this.problem}`,
-                `look at its console: openstack console log show ${host}; the administrators' networks in openstack.security.admins must include this machine`,
+                `look at its console: openstack console log show ${host}; the administrators' networks in firewall.admins must include this machine`,
             );
         const options = { pauseMs: PAUSE_MS, clock: this.dependencies.clock };
         return waitFor(() => this.probeBoot(), BOOT_TIMEOUT_SEC - this.elapsedSec, createError, options);

@@ -206,7 +206,12 @@ export class SchedulerStrategy implements Strategy {
                 host.info(`framework ${id} is ended`);
             }
             if (config.stateOwner !== undefined) {
-                await this.zookeeper.removeSubtree(zookeeper.servers, zookeeper.path, config.stateOwner);
+                await this.zookeeper.removeSubtree(
+                    zookeeper.servers,
+                    zookeeper.path,
+                    config.stateOwner,
+                    config.connection,
+                );
                 host.info(`its state in ZooKeeper, ${zookeeper.path}, is removed`);
             }
         } catch (error) {

@@ -1,4 +1,4 @@
-/** `openstack.security.ports`. */
+/** `firewall.ports`. */
 import { suggestName } from "../../common/nearest";
 import { includesNumber } from "../../common/ranges";
 import { formatPath } from "../fieldPath";
@@ -7,11 +7,12 @@ import { parseCidr } from "../plan/addresses";
 import { listSources, SOURCE_NAMES } from "../plan/audiences";
 import { formatPort, type FurtherPorts, listFurtherPorts } from "../plan/furtherPorts";
 import { valueOf } from "../ports";
+import { isEnforced } from "./firewall";
 import { HostSuggestions } from "./hostSuggestions";
 import { checkName, reportUnknownName } from "./names";
 import type { CheckInput, Report } from "./report";
 
-const pathOf = (...keys: readonly PropertyKey[]): string => formatPath(["openstack", "security", "ports", ...keys]);
+const pathOf = (...keys: readonly PropertyKey[]): string => formatPath(["firewall", "ports", ...keys]);
 
 function checkNumbers({ name, ports }: FurtherPorts, report: Report): void {
     if (ports.length === 0)
@@ -27,8 +28,9 @@ function checkNumbers({ name, ports }: FurtherPorts, report: Report): void {
     }
 }
 
-function checkListeners({ site, hosts: known }: CheckInput, { name, hosts: all }: FurtherPorts, report: Report): void {
-    const { hosts = [], pools = [] } = site.openstack?.security.ports?.[name] ?? {};
+function checkListeners(input: CheckInput, { name, hosts: all }: FurtherPorts, report: Report): void {
+    const { site, hosts: known } = input;
+    const { hosts = [], pools = [] } = site.firewall.ports?.[name] ?? {};
     const errorCount = report.errors.length;
     if (hosts.length + pools.length === 0)
         report.addError("EMPTY", pathOf(name), "names no host", { fix: "set `hosts` or `pools`" });
@@ -51,15 +53,11 @@ function checkListeners({ site, hosts: known }: CheckInput, { name, hosts: all }
                 fix: new HostSuggestions(known).suggest(range),
             });
     }
-    if (
-        report.errors.length === errorCount &&
-        all.size > 0 &&
-        [...all].every((host) => known.get(host)?.vm === undefined)
-    )
+    if (report.errors.length === errorCount && all.size > 0 && ![...all].some((host) => isEnforced(input, host)))
         report.addWarning(
             "GROUPS_UNMANAGED",
             pathOf(name),
-            "has no effect, because only virtual machines have security groups",
+            "has no effect, because its hosts have neither the site's security groups nor its filter",
             {
                 fix: "remove it",
             },
@@ -80,7 +78,7 @@ function checkSources({ site }: CheckInput, { name, from }: FurtherPorts, report
         else if (value === "0.0.0.0/0")
             report.addWarning("OPEN_TO_ALL", path, "allows access from everywhere", { value });
         else if (listSources(site, value).length === 0)
-            report.addWarning("PORT_SOURCE", path, "admits nobody", { value, fix: `set openstack.security.${value}` });
+            report.addWarning("PORT_SOURCE", path, "admits nobody", { value, fix: `set firewall.${value}` });
     }
 }
 

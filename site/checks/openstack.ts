@@ -52,7 +52,7 @@ function checkProject(name: string, { projects }: OpenStackConfig, report: Repor
 }
 
 /** @returns undefined if the text is faulty, or missing */
-function checkCidr(path: string, cidr: string | undefined, report: Report): ReturnType<typeof parseCidr> {
+export function checkCidr(path: string, cidr: string | undefined, report: Report): ReturnType<typeof parseCidr> {
     const network = cidr === undefined ? undefined : parseCidr(cidr);
     if (cidr !== undefined && network === undefined)
         report.addError("NETWORK_CIDR", path, "is not a network", {
@@ -130,24 +130,15 @@ function checkImage(key: string, config: OpenStackConfig, report: Report): void 
 }
 
 function checkSecurity({ security }: OpenStackConfig, report: Report): void {
-    const { manage, admins } = security;
-    if (manage && admins.length === 0)
-        report.addError("ADMINS_MISSING", "openstack.security.admins", "nobody could use SSH, not even this program", {
-            allowed: "the networks of the administrators and of the machine that runs Pulumi",
-            fix: "e.g. admins: [10.0.0.0/8]; or use your own security groups, with manage: false",
-        });
-    for (const field of ["webClients", "hostNetworks", "addressGroups", "ports"] as const)
-        if (!manage && security[field] !== undefined)
-            report.addWarning("GROUPS_UNMANAGED", `openstack.security.${field}`, "has no effect with `manage: false`", {
+    if (!security.manage && security.addressGroups !== undefined)
+        report.addWarning(
+            "GROUPS_UNMANAGED",
+            "openstack.security.addressGroups",
+            "has no effect with `manage: false`",
+            {
                 fix: "remove it",
-            });
-    for (const field of ["admins", "clients", "webClients", "hostNetworks"] as const)
-        security[field]?.forEach((cidr, index) => {
-            const path = `openstack.security.${field}[${index}]`;
-            checkCidr(path, cidr, report);
-            if (cidr === "0.0.0.0/0")
-                report.addWarning("OPEN_TO_ALL", path, "allows access from everywhere", { value: cidr });
-        });
+            },
+        );
 }
 
 /** Checks `openstack`, and that it is declared if there are hosts of this kind. */

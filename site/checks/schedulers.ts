@@ -1,6 +1,4 @@
 /** `marathon` and `metronome`: servers, settings, HTTPS and paths in ZooKeeper. */
-import { metronomeNetworks } from "../plan/firewall";
-import { resolveHosts } from "../plan/hosts";
 import { formatPath } from "../fieldPath";
 import { resolveMembers } from "../plan/hosts";
 import { marathonSettings, metronomeSettings } from "../plan/schedulers";
@@ -173,23 +171,6 @@ function checkLaunchTimeouts({ pools, marathon, metronome }: SiteConfig, report:
     }
 }
 
-/** Only a warning: Pulumi may run on a host that the firewall admits for another reason. */
-function checkMetronomeAdmits({ site, hosts }: CheckInput, report: Report): void {
-    const { metronome } = site;
-    if (metronome?.members === undefined || !metronome.access.restricted || metronomeNetworks(site).length > 0) return;
-    const servers = resolveHosts(metronome.members, hosts);
-    if (servers.every(({ connection }) => connection.jump ?? connection.gateways ?? connection.isBastion)) return;
-    report.addWarning(
-        "METRONOME_CLOSED",
-        "metronome.access.networks",
-        "admits no machine outside the site, so `up` cannot reach Metronome from there",
-        {
-            value: [],
-            fix: "add the network of the machine that runs Pulumi",
-        },
-    );
-}
-
 /** Checks `marathon`, `metronome` and the lifetimes of the site's own certificates. */
 export function checkSchedulers(input: CheckInput, report: Report): void {
     const { site } = input;
@@ -217,5 +198,4 @@ export function checkSchedulers(input: CheckInput, report: Report): void {
     checkZooKeeperPaths(site, report);
     checkDistinct(site, report);
     checkLaunchTimeouts(site, report);
-    checkMetronomeAdmits(input, report);
 }

@@ -7,6 +7,7 @@ import { isObject } from "../../common/json";
 import { convertAmount } from "../../common/units";
 import { formatPath } from "../fieldPath";
 import { restoreTime } from "../stackFile/engineScalars";
+import { moveNetworks } from "../upgrade/movedNetworks";
 import { type FieldPath, typesAt } from "./shape";
 import { formatList, splitList } from "./typeFixes";
 
@@ -78,5 +79,5 @@ export function correctSpellings(declaration: unknown): {
     readonly issues: readonly Issue[];
 } {
     const issues: Issue[] = [];
-    return { config: correctValue(declaration, [], issues), issues };
+    return { config: correctValue(moveNetworks(declaration), [], issues), issues };
 }

@@ -13,7 +13,8 @@ const USED = { groups: 1, rules: 4 };
 
 /** @returns warnings, for a site that can still choose fewer rules */
 export function checkStockQuotas(site: SiteConfig, { openstack }: SitePlan): Issue[] {
-    const { hostNetworks, addressGroups } = site.openstack?.security ?? {};
+    const { hostNetworks } = site.firewall;
+    const addressGroups = site.openstack?.security.addressGroups;
     if (openstack === undefined || hostNetworks !== undefined || addressGroups !== undefined) return [];
     return openstack.projects.flatMap(({ name }) => {
         const own = openstack.securityGroups.filter(({ project }) => project === name);
@@ -27,7 +28,7 @@ export function checkStockQuotas(site: SiteConfig, { openstack }: SitePlan): Iss
         const message = `the project ${name} needs ${rules} rules in ${groups} security groups`;
         return makeIssue("STOCK_QUOTA", "openstack.security", message, {
             allowed: `${STOCK.rules} rules and ${STOCK.groups} groups, unless its quotas were raised`,
-            fix: `admit the hosts' networks as a whole with \`hostNetworks: [${networks.join(", ")}]\`; to keep these rules, write \`addressGroups: false\``,
+            fix: `admit the hosts' networks as a whole with \`firewall.hostNetworks: [${networks.join(", ")}]\`; to keep these rules, write \`addressGroups: false\``,
         });
     });
 }

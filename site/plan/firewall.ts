@@ -1,137 +1,205 @@
 /**
- * Plans the rules that guard Metronome, which has no password. Its hosts admit clients by their address. An admitted host that
- * also runs tasks lets only some of its users connect.
+ * Plans the hosts' own rules. On bare metal they enforce the whole table of ports. Virtual machines have security groups, which know
+ * no users, so they get rules only for the ports that exclude tasks.
  */
-import { isIPv4 } from "node:net";
+import { groupBy } from "../../common/groupBy";
+import { parseRange } from "../../common/ranges";
+import { hostUses } from "../checks/hostUses";
+import { type Port, valueOf } from "../ports";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
-import type { ServiceKindName } from "../serviceKinds";
-import { listNeeds } from "../workloads/workload";
-import { coveringNetworks } from "./addresses";
+import { serviceKinds } from "../serviceKinds";
+import { isDnsName } from "./addresses";
+import { effectiveAudience, listAudiences, listSources, type Source } from "./audiences";
 import type { PlanContext } from "./context";
-import { enabledUnit, managedDirectory, managedFile } from "./files";
-import { type Host, listGateways, resolveHosts, resolveMembers } from "./hosts";
-import { makeHostSpec } from "./makeHostSpec";
-import { pairedAddress } from "./openstack";
-import { secondMetronomePort } from "./placements";
-import type { HostSpec, ManagedUser } from "./types";
+import { deferFile, enabledUnit, managedDirectory, managedFile, programFile, unitPath } from "./files";
+import { type Guard, type HostRules, isSourceOf, renderRules, type Row, type SiteRules } from "./firewallRules";
+import { listFurtherPorts } from "./furtherPorts";
+import { type Host, listGateways } from "./hosts";
+import { makeHostSpec, type ServiceSpec } from "./makeHostSpec";
+import { listGroupedHosts } from "./openstack";
+import type { GroupedHost } from "./securityGroups";
+import type { HostSpec, ManagedFile, ManagedUser } from "./types";
 
-const unit = "pulumi-mesos-firewall.service";
-const rulesFile = "/etc/pulumi-mesos/firewall.nft";
-const reload = `-/bin/systemctl --no-block try-reload-or-restart ${unit}`;
-const systemDropIn = `# Written by pulumi-mesos: this service removes all rules, so those for Metronome's port are loaded again.
-[Service]
-ExecStartPost=${reload}
-ExecReload=${reload}
-ExecStopPost=${reload}
+const LOADER = "/usr/local/lib/pulumi-mesos/mesos_firewall.py";
+/** A change interrupts nothing. */
+const ROLLOUT = { tier: "firewall", maxUnavailable: 256, healthTimeoutSec: 60 };
+
+const NAMES_TIMER = `# Written by pulumi-mesos: the rules admit hosts by DNS names, whose addresses can change.
+[Timer]
+OnActiveSec=1min
+OnUnitActiveSec=10min
+
+[Install]
+WantedBy=timers.target
 `;
-const clientKinds: readonly ServiceKindName[] = ["metronome", "loadBalancer", "monitoring", "autoscaler", "frontPage"];
 
-/** Networks outside the site that Metronome's hosts admit. */
-export function metronomeNetworks({ metronome, openstack }: SiteConfig): string[] {
-    const declared = metronome?.access.networks ?? [];
-    // The machine that deploys the jobs is among the administrators.
-    const admins = openstack?.security.admins ?? [];
-    return [...new Set([...declared, ...admins])];
+/** Whether the host's own rules enforce the whole table. */
+export const isFiltered = ({ firewall }: SiteConfig, host: Pick<Host, "vm"> | undefined): boolean =>
+    firewall.bareMetal === "filtered" && host?.vm === undefined;
+
+function toRows(site: SiteConfig, port: Port): Row[] {
+    const value = valueOf(port);
+    if (value === undefined || port.audience === "loopback") return [];
+    const row = {
+        range: parseRange(String(value)),
+        audience: effectiveAudience(site, port.audience),
+        excludesTasks: port.excludesTasks !== undefined,
+        isPublished: port.isOffered === true,
+    };
+    const protocols = port.hasUdp === true || port.isOffered === true ? (["tcp", "udp"] as const) : (["tcp"] as const);
+    return protocols.map((protocol) => ({ ...row, protocol }));
 }
 
-/** The admitted hosts, each with the users of the services that may connect from it. */
-function findClients({ site, hosts }: PlanContext, services: readonly HostSpec[]): Map<string, ManagedUser[]> {
-    const tasks = listNeeds(site, "metronomeClients");
-    const networks = site.metronome?.access.networks ?? [];
-    const clients = new Map<string, ManagedUser[]>();
-    const admit = (host: string, users: readonly ManagedUser[] = []): void => {
-        clients.set(host, [...(clients.get(host) ?? []), ...users]);
+/** Hosts of several sites have one unit and one table for each. */
+function planUnits(cluster: string, table: string, rules: ManagedFile, before: readonly string[], hasNames: boolean) {
+    const name = `pulumi-mesos-firewall-${cluster}`;
+    const rulesFile = `/etc/pulumi-mesos/firewall-${cluster}.nft`;
+    const recordFile = `/var/lib/pulumi-mesos-firewall/${cluster}.json`;
+    const values = { cluster, table, before, loader: LOADER, rulesFile, recordFile };
+    const reload = `/bin/systemctl --no-block try-reload-or-restart ${name}.service`;
+    const reloadAfter = ["ExecStartPost", "ExecReload", "ExecStopPost"].map((step) => `${step}=-${reload}\n`).join("");
+    const files: Record<string, ManagedFile> = {
+        [rulesFile]: rules,
+        [LOADER]: { ...programFile("programs/firewall/mesos_firewall.py"), isShared: true },
+        [unitPath(name)]: deferFile(() => managedFile(renderTemplate("firewall.service", values))),
+        [`${unitPath("nftables")}.d/${name}.conf`]: managedFile(
+            `# Written by pulumi-mesos: this service removes all rules, so the site's are loaded again.\n[Service]\n${reloadAfter}`,
+        ),
     };
-    for (const { name } of listGateways(site, hosts)) admit(name);
-    for (const { host, service, users } of services) {
-        const { address = "", bastion } = hosts.get(host) ?? {};
-        if (clientKinds.includes(service.kind)) admit(host, users);
-        if (bastion !== undefined) admit(bastion);
-        if (networks.includes(`${address}/32`) || tasks.some((task) => task.host === host)) admit(host);
-        if (service.kind !== "mesosAgent") continue;
-        for (const { user: name } of tasks.filter((task) => task.host === host))
-            admit(host, [users.find((user) => user.name === name) ?? { name }]);
+    const units = { [`${name}.service`]: enabledUnit([rulesFile, LOADER, unitPath(name)]) };
+    if (hasNames) {
+        const timer = `/etc/systemd/system/${name}.names.timer`;
+        files[timer] = managedFile(NAMES_TIMER);
+        files[unitPath(`${name}.names`)] = managedFile(
+            `# Written by pulumi-mesos: its timer has the rules loaded again.\n[Service]\nType=oneshot\nExecStart=${reload}\n`,
+        );
+        units[`${name}.names.timer`] = enabledUnit([timer]);
     }
-    return clients;
+    return { files, units } satisfies Partial<ServiceSpec>;
 }
 
-const addressesOf = ({ address, vm, offset }: Host): string[] => [
-    address,
-    ...(vm?.extraNetworks ?? []).flatMap((network) => pairedAddress(network.address, offset) ?? []),
-];
+/** The rules of one site. */
+class Firewalls {
+    private readonly rules: SiteRules;
+    private readonly rows = new Map<string, Row[]>();
+    /** The ports that exclude tasks. */
+    private readonly guarded: readonly Port[];
+    private readonly hasNames: boolean;
+    /** Thousands of agents share a few texts. */
+    private readonly texts = new Map<string, ManagedFile>();
 
-/** A set of nftables. */
-interface RuleSet {
-    readonly name: string;
-    readonly type: "ipv4_addr" | "uid";
-    readonly elements: readonly string[];
-    /** Names that the host may not know. They are added one by one: an unknown name in the rules would keep all from loading. */
-    readonly optional: readonly string[];
-}
+    public constructor(
+        private readonly context: PlanContext,
+        services: readonly HostSpec[],
+    ) {
+        const { site, hosts } = context;
+        const gateways: Source[] = [{ hosts: listGateways(site, hosts).map(({ name }) => name) }, { tier: "bastions" }];
+        const audiences: Record<string, readonly Source[]> = {
+            ...listAudiences(site, gateways),
+            hostNetworks: listSources(site, "hosts"),
+        };
+        const uses = hostUses(site);
+        for (const { host, ports } of uses)
+            this.addRows(
+                host,
+                ports.flatMap((port) => toRows(site, port)),
+            );
+        for (const { name, ports, hosts: listeners, from } of listFurtherPorts(site)) {
+            const audience = `ports_${name.replace(/\W/g, (sign) => `_${sign.charCodeAt(0)}`)}`;
+            audiences[audience] = from.flatMap((source) => listSources(site, source));
+            const rows = ports.map((port) => ({ ...port, audience, excludesTasks: false, isPublished: true }));
+            for (const host of listeners) this.addRows(host, rows);
+        }
+        const guardedUses = uses.filter(({ ports }) => ports.some(({ excludesTasks }) => excludesTasks));
+        this.guarded = [...new Set(guardedUses.flatMap(({ ports }) => ports))].filter((port) => port.excludesTasks);
+        const members = listGroupedHosts(context, services);
+        for (const { audience } of this.guarded)
+            audiences[audience] = this.withListedAgents(audiences[audience] ?? [], members);
+        this.rules = {
+            table: `pulumi_mesos_${site.cluster.replaceAll("-", "_")}`,
+            hosts: members,
+            audiences,
+            guardedHosts: guardedUses.map(({ host }) => host),
+        };
+        this.hasNames =
+            members.some(({ address }) => isDnsName(address)) ||
+            Object.values(audiences).some((sources) => sources.some((source) => "dnsName" in source));
+    }
 
-function hostSet(name: string, hosts: readonly Host[]): RuleSet {
-    const addresses = hosts.flatMap(addressesOf);
-    return {
-        name,
-        type: "ipv4_addr",
-        elements: coveringNetworks(addresses),
-        optional: addresses.filter((address) => !isIPv4(address)),
-    };
-}
+    private addRows(host: string, rows: readonly Row[]): void {
+        const isEnforced = isFiltered(this.context.site, this.context.hosts.get(host));
+        this.rows.set(host, [...(this.rows.get(host) ?? []), ...rows.filter((row) => isEnforced || row.excludesTasks)]);
+    }
 
-function userSet({ connection }: Host, created: readonly ManagedUser[], declared: readonly string[]): RuleSet {
-    const known = new Set(["root", ...created.map(({ name }) => name)]);
-    const optional = [...new Set([connection.user ?? "root", ...declared])].filter((name) => !known.has(name));
-    return { name: "users", type: "uid", elements: [...known].map((name) => `"${name}"`), optional };
-}
+    /** A network admits no agent, unless it is that agent's address alone. The machines of elastic pools have no rules of their own. */
+    private withListedAgents(sources: readonly Source[], members: readonly GroupedHost[]): Source[] {
+        const networks = new Set(sources.flatMap((source) => ("cidr" in source ? source.cidr : [])));
+        const isElastic = (pool: string): boolean => this.context.site.pools[pool]?.autoscale !== undefined;
+        const listed = members.filter(({ address, pools }) => networks.has(`${address}/32`) && !pools.some(isElastic));
+        return [...sources, ...listed.map(({ name }) => ({ hosts: [name] }))];
+    }
 
-function formatPorts(metronome: NonNullable<SiteConfig["metronome"]>): string {
-    const second = secondMetronomePort(metronome);
-    return second === undefined ? String(metronome.port) : `{ ${metronome.port}, ${second} }`;
+    /** @returns undefined unless the host is an agent that can reach a port which excludes tasks */
+    private listGuardUsers(member: GroupedHost, services: readonly HostSpec[]): ManagedUser[] | undefined {
+        const sources = this.guarded
+            .flatMap(({ audience }) => this.rules.audiences[audience] ?? [])
+            .filter((source) => isSourceOf(member, source));
+        if (!member.tiers.includes("agents") || sources.length === 0) return undefined;
+        const known = services.flatMap(({ users }) => users);
+        const users = sources.flatMap((source): readonly ManagedUser[] => {
+            if ("tier" in source)
+                return services
+                    .filter(({ service }) => serviceKinds()[service.kind].securityGroup === source.tier)
+                    .flatMap((spec) => spec.users);
+            if (!("user" in source) || source.user === undefined) return [];
+            return [known.find(({ name }) => name === source.user) ?? { name: source.user }];
+        });
+        return [...new Map(users.map((user) => [user.name, user])).values()];
+    }
+
+    private planGuard({ connection }: Host, users: readonly ManagedUser[]): Guard {
+        const excepted = this.guarded.flatMap((port) => port.excludesTasks?.except ?? []);
+        return {
+            ranges: this.guarded.flatMap((port) => toRows(this.context.site, port)).map(({ range }) => range),
+            users: [...new Set(["root", connection.user ?? "root", ...users.map(({ name }) => name), ...excepted])],
+        };
+    }
+
+    private getText(hostRules: HostRules): ManagedFile {
+        const key = JSON.stringify(hostRules);
+        const text = this.texts.get(key) ?? deferFile(() => managedFile(renderRules(this.rules, hostRules)));
+        this.texts.set(key, text);
+        return text;
+    }
+
+    public planHosts(services: readonly HostSpec[]): HostSpec[] {
+        const { site, hosts } = this.context;
+        const servicesByHost = groupBy(services, ({ host }) => host);
+        return this.rules.hosts.flatMap((member) => {
+            const [host, own] = [hosts.get(member.name), servicesByHost.get(member.name) ?? []];
+            const [rows, users] = [this.rows.get(member.name) ?? [], this.listGuardUsers(member, own)];
+            if (host === undefined || (rows.length === 0 && users === undefined)) return [];
+            const guard = users && this.planGuard(host, users);
+            const text = this.getText({ sshPort: host.connection.port ?? 22, rows, guard });
+            const before = own.flatMap(({ units }) => Object.keys(units)).filter((unit) => unit.endsWith(".service"));
+            // The rules do not wait for a data volume.
+            return makeHostSpec(
+                { ...host, vm: undefined, nodejs: undefined },
+                {
+                    rollout: ROLLOUT,
+                    packages: [{ name: "nftables" }],
+                    users,
+                    directories: { "/etc/pulumi-mesos": managedDirectory() },
+                    ...planUnits(site.cluster, this.rules.table, text, before, this.hasNames),
+                    // Its hosts do not depend on each other.
+                    service: { kind: "firewall", members: [], filtersAll: isFiltered(site, host) },
+                },
+            );
+        });
+    }
 }
 
 /** @param services all others of the site */
-export function planFirewalls(context: PlanContext, services: readonly HostSpec[]): HostSpec[] {
-    const { site, hosts } = context;
-    if (site.metronome?.members === undefined || !site.metronome.access.restricted) return [];
-    const { access, healthTimeoutSec } = site.metronome;
-    const port = formatPorts(site.metronome);
-    const hostsWith = (kind: ServiceKindName): string[] =>
-        services.filter(({ service }) => service.kind === kind).map(({ host }) => host);
-    const [servers, agents] = [hostsWith("metronome"), hostsWith("mesosAgent")];
-    const clients = findClients(context, services);
-    const guarded = [...new Set([...servers, ...agents.filter((name) => clients.has(name))])];
-    const members = resolveMembers(guarded, hosts);
-    const serverSets: RuleSet[] = [
-        hostSet("clients", resolveHosts([...clients.keys()], hosts)),
-        hostSet("agents", resolveHosts(agents, hosts)),
-        { name: "networks", type: "ipv4_addr", elements: metronomeNetworks(site), optional: [] },
-    ];
-    return resolveHosts(guarded, hosts).map((host) => {
-        const [isServer, isAgent] = [servers.includes(host.name), agents.includes(host.name)];
-        const users = isAgent ? (clients.get(host.name) ?? []) : [];
-        const sets = isServer ? [...serverSets] : [];
-        if (isAgent) sets.push(hostSet("servers", resolveHosts(servers, hosts)), userSet(host, users, access.users));
-        const files = {
-            [rulesFile]: managedFile(renderTemplate("firewall.nft", { sets, port, isServer, isAgent })),
-            [`/etc/systemd/system/${unit}`]: managedFile(renderTemplate("firewall.service", { sets, rulesFile })),
-        };
-        // The rules do not wait for a data volume.
-        return makeHostSpec(
-            { ...host, vm: undefined },
-            {
-                rollout: { tier: "firewall", maxUnavailable: members.length, healthTimeoutSec },
-                packages: [{ name: "nftables" }],
-                users,
-                directories: { "/etc/pulumi-mesos": managedDirectory() },
-                files: {
-                    ...files,
-                    "/etc/systemd/system/nftables.service.d/pulumi-mesos.conf": managedFile(systemDropIn),
-                },
-                units: { [unit]: enabledUnit(Object.keys(files)) },
-                service: { kind: "firewall", members },
-            },
-        );
-    });
-}
+export const planFirewalls = (context: PlanContext, services: readonly HostSpec[]): HostSpec[] =>
+    new Firewalls(context, services).planHosts(services);

@@ -1,9 +1,9 @@
-/** `openstack.security.ports`: ports of programs that the site does not run itself. */
+/** `firewall.ports`: ports of programs that the site does not run itself. */
 import { type NumberRange, parseRange } from "../../common/ranges";
 import { expandRanges } from "../hostRanges";
 import type { SiteConfig } from "../schema";
 
-type Declared = NonNullable<NonNullable<SiteConfig["openstack"]>["security"]["ports"]>[string];
+type Declared = NonNullable<SiteConfig["firewall"]["ports"]>[string];
 
 export interface FurtherPorts {
     readonly name: string;
@@ -20,7 +20,7 @@ const listPorts = (declared: Declared): FurtherPorts["ports"] =>
     );
 
 export const listFurtherPorts = (site: SiteConfig): FurtherPorts[] =>
-    Object.entries(site.openstack?.security.ports ?? {}).map(([name, declared]) => {
+    Object.entries(site.firewall.ports ?? {}).map(([name, declared]) => {
         const { hosts = [], pools = [], from } = declared;
         const ofPools = pools.flatMap((pool) => site.pools[pool]?.hosts ?? []);
         return { name, ports: listPorts(declared), hosts: new Set(expandRanges([...hosts, ...ofPools])), from };

@@ -264,12 +264,15 @@ export type AccessService = { readonly port: number; readonly members: readonly 
 
 /** A timer that backs up what the host leads, or its part of `backup.data`. */
 export type BackupService = { readonly members: readonly QuorumMember[] } & (
-    { readonly kind: "backup" } | { readonly kind: "dataBackup" }
+    | { readonly kind: "backup" }
+    | { readonly kind: "dataBackup" }
 );
 
-/** Rules that guard Metronome's port. */
+/** A host's own rules for the site's ports. */
 export interface FirewallService {
     readonly kind: "firewall";
+    /** Otherwise only the ports that exclude tasks. @default false */
+    readonly filtersAll?: boolean;
     readonly members: readonly QuorumMember[];
 }
 

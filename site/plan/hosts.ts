@@ -157,15 +157,18 @@ const MAX_STAND_INS = 3;
  * site anyway, or else a few others. A host behind a bastion gives way to that. Virtual machines need `admins` for SSH itself.
  */
 export function listGateways(site: SiteConfig, hosts: ReadonlyMap<string, Host>): Host[] {
-    const { masters, metronome, marathon, pools } = site;
+    const { masters, metronome, marathon, monitoring, pools } = site;
     const isRegistered = ({ vm }: Host): boolean => vm === undefined;
     const listStandIns = (): Host[] => {
-        const used = [metronome?.members, marathon?.members, ...Object.values(pools).map((pool) => pool.hosts)];
-        const preferred = resolveHosts(
-            used.flatMap((list) => list ?? []),
-            hosts,
-        );
-        return [...new Set([...preferred, ...hosts.values()])].filter(isRegistered).slice(0, MAX_STAND_INS);
+        const servers = [
+            metronome?.members,
+            marathon?.members,
+            monitoring?.hosts,
+            Object.keys(site.zookeeper.members ?? {}),
+        ];
+        const used = [...servers, ...Object.values(pools).map((pool) => pool.hosts)].flatMap((list) => list ?? []);
+        const candidates = used.length === 0 ? hosts.values() : resolveHosts(used, hosts);
+        return [...new Set(candidates)].filter(isRegistered).slice(0, MAX_STAND_INS);
     };
     const chosen = masters.members === undefined ? listStandIns() : resolveHosts(masters.members, hosts);
     return [...new Set(chosen.map((host) => hosts.get(host.bastion ?? "") ?? host))].filter(isRegistered);

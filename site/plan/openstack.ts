@@ -85,9 +85,9 @@ function planInstance(
     });
 }
 
-function describeForGroups(config: OpenStackConfig, host: Host, services: HostServices): GroupedHost {
+function describeForGroups(config: OpenStackConfig | undefined, host: Host, services: HostServices): GroupedHost {
     const { name, address, vm, offset } = host;
-    if (vm === undefined) return { name, address, ranges: [`${address}/32`], ...services };
+    if (vm === undefined || config === undefined) return { name, address, ranges: [`${address}/32`], ...services };
     const first = { network: resolveFailureDomain(config, host.zone)?.network ?? "", address: vm.address && address };
     const extra = vm.extraNetworks.map((port) => ({ ...port, address: pairedAddress(port.address, offset) }));
     const ranges = [first, ...extra].map((port) =>
@@ -126,18 +126,27 @@ function sortedUnique<T>(items: readonly T[]): T[] {
     return [...byText].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, item]) => item);
 }
 
+/** The hosts with services, and the bastions in front of them. */
+export function listGroupedHosts(
+    { site, hosts }: PlanContext,
+    services: readonly HostSpec[],
+): (GroupedHost & { readonly host: Host })[] {
+    const used = servicesByHost(services, hosts);
+    return [...hosts.values()].flatMap((host) => {
+        const hostServices = used.get(host.name);
+        return hostServices === undefined ? [] : { host, ...describeForGroups(site.openstack, host, hostServices) };
+    });
+}
+
 /**
  * Plans the machines of hosts with services, and of bastions in front of them.
  * @returns undefined for a site without virtual machines
  */
-export function planOpenStack({ site, hosts }: PlanContext, services: readonly HostSpec[]): OpenStackPlan | undefined {
+export function planOpenStack(context: PlanContext, services: readonly HostSpec[]): OpenStackPlan | undefined {
+    const { site } = context;
     const { openstack: config } = site;
     if (config === undefined) return undefined;
-    const used = servicesByHost(services, hosts);
-    const members = [...hosts.values()].flatMap((host) => {
-        const hostServices = used.get(host.name);
-        return hostServices === undefined ? [] : { host, ...describeForGroups(config, host, hostServices) };
-    });
+    const members = listGroupedHosts(context, services);
     const projects = sortedUnique(members.flatMap(({ project }) => project ?? []));
     const groups = new Map(
         config.security.manage ? projects.map((name) => [name, new ProjectGroups(site, members, name)]) : [],

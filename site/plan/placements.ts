@@ -78,28 +78,29 @@ function placeMarathon({ marathon }: SiteConfig): Placement[] {
 }
 
 /** Without `tls`, Metronome still listens for HTTPS on the port in its application.conf, and tries to generate a certificate. */
-export const secondMetronomePort = ({ port, tls }: NonNullable<SiteConfig["metronome"]>): number | undefined =>
+const secondMetronomePort = ({ port, tls }: NonNullable<SiteConfig["metronome"]>): number | undefined =>
     tls !== undefined || port === 9942 ? undefined : 9942;
 
 function placeMetronome({ metronome }: SiteConfig): Placement[] {
     if (metronome === undefined) return [];
-    const audience = metronome.access.restricted ? "metronomeClients" : "everybody";
+    const { restricted, users } = metronome.access;
+    const audience = restricted ? "metronomeClients" : "everybody";
+    const excludesTasks = restricted ? { except: users } : undefined;
     const protection = withTls("no login: every client can run jobs", metronome.tls !== undefined);
     return placeOn(
         "metronome",
         ["metronome"],
         ["members", metronome.members],
         [
-            { field: "port", value: metronome.port, audience, protection },
+            { field: "port", value: metronome.port, audience, excludesTasks, protection },
             {
                 field: "tls",
                 // As a range, because no setting can move it away from another port.
                 value: secondMetronomePort(metronome)?.toString(),
                 audience: "ownHost",
                 title: "Metronome's HTTPS",
-                protection: metronome.access.restricted
-                    ? "the host's firewall admits only Metronome's clients"
-                    : protection,
+                excludesTasks,
+                protection,
             },
             driverPort("Metronome", metronome.libprocessPort),
         ],
@@ -120,8 +121,8 @@ function placeDiscovery(site: SiteConfig): Placement[] {
             ["loadBalancer"],
             ["hosts", loadBalancer?.hosts],
             [
-                served("httpPort", loadBalancer?.httpPort, "web"),
-                served("tls.port", planBalancerTls(site)?.port, "web"),
+                served("httpPort", loadBalancer?.httpPort, "public"),
+                served("tls.port", planBalancerTls(site)?.port, "public"),
                 served("healthPort", loadBalancer?.healthPort, "web"),
                 // They carry any protocol, such as that of a database.
                 ...(loadBalancer?.servicePorts ?? []).map((range) => served("servicePorts", range, "everybody")),
@@ -250,6 +251,7 @@ function placePool({ masters, authentication }: SiteConfig, name: string, pool: 
             ...offered.map((value): Port => ({
                 field: "resources",
                 value,
+                isOffered: true,
                 audience: "hostsAndClients",
                 title: "tasks",
                 protection: "up to each task",

@@ -45,10 +45,11 @@ export interface GroupedHost {
     readonly pools: readonly string[];
 }
 
-const isInTier = (host: GroupedHost, tier: GroupTier): boolean => tier === COMMON_TIER || host.tiers.includes(tier);
+export const isInTier = (host: GroupedHost, tier: GroupTier): boolean =>
+    tier === COMMON_TIER || host.tiers.includes(tier);
 
 /** A cloud may assign an address from another subnet than the declared one. */
-const isCovered = ({ address, ranges }: GroupedHost, networks: readonly string[]): boolean =>
+export const isCovered = ({ address, ranges }: GroupedHost, networks: readonly string[]): boolean =>
     (hasPlaceholder(address) ? ranges : [...ranges, `${address}/32`]).every((range) => isWithin(range, networks));
 
 /** An assigned address gets a rule of its own, so that a preview knows the rules before it knows the addresses. */
@@ -76,8 +77,7 @@ export class ProjectGroups {
         private readonly hosts: readonly GroupedHost[],
         private readonly project: string,
     ) {
-        const { hostNetworks, addressGroups } = site.openstack?.security ?? {};
-        this.isCompact = hostNetworks !== undefined || addressGroups === true;
+        this.isCompact = site.firewall.hostNetworks !== undefined || site.openstack?.security.addressGroups === true;
         this.members = hosts.filter((host) => host.project === project);
         this.audiences = listAudiences(site);
         this.names = this.nameGroups();
@@ -164,14 +164,15 @@ export class ProjectGroups {
 
     /** @param audience names the address group, if one is needed */
     private planRemotes(audience: string, sources: readonly Source[]): Remote[] {
-        return this.isCompact
+        // An address group cannot hold the whole world.
+        return this.isCompact && audience !== "public"
             ? this.compactRemotes(audience, sources)
             : sources.flatMap((source) => this.plainRemotes(source));
     }
 
     /** The hosts of a source that no group of the project stands for. */
     private listUngrouped(source: Source): GroupedHost[] {
-        if ("cidr" in source) return [];
+        if ("cidr" in source || "dnsName" in source) return [];
         return this.hosts.filter((host) =>
             "hosts" in source
                 ? source.hosts.includes(host.name)

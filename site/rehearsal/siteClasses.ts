@@ -26,9 +26,7 @@ const openstack = keep("serverGroups", {
     failureDomains: each(keep("zone volumeZone network subnet")),
     images: each(keep("project id name generation")),
     keyPairs: each(keep("publicKey publicKeyFile")),
-    security: keep("manage admins clients webClients hostNetworks addressGroups groups", {
-        ports: each(keep("tcp udp hosts pools from")),
-    }),
+    security: keep("manage addressGroups groups"),
 });
 
 /** `restore` refuses addresses and host names that lead to the original, and hosts that already have services. */
@@ -153,6 +151,9 @@ export const siteClasses = (): FieldClass =>
         authentication: keep("frameworks agents http executors"),
         certificates: keep("days", { authority: keep("days overlapHours generation", { protect: dropped(false) }) }),
         secrets: keep("generation generations"),
+        firewall: keep("admins clients webClients publicApps hostNetworks bareMetal", {
+            ports: each(keep("tcp udp hosts pools from")),
+        }),
         openstack,
         hosts: each(host),
         hostFiles: each(hostFile),

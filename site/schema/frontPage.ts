@@ -9,7 +9,7 @@ export const frontPageSchema = z
             .array(z.string())
             .min(1)
             .describe(
-                "Networks that may read the page, such as `10.1.2.0/24`. The server refuses all others, and security groups follow.",
+                "Networks that may read the page, such as `10.1.2.0/24`. The server refuses all others, and the firewall follows.",
             ),
         port: tcpPort("of the page", 4051),
         names: z

@@ -1,16 +1,10 @@
 /** `openstack`: projects, networks, failure domains, images and key pairs to which hosts of kind `openstack` refer by name. */
 import * as z from "zod";
-import { booleanField, integerField, nonEmptyText, portRange } from "./values";
+import { booleanField, cidrText, integerField, nonEmptyText } from "./values";
 
 export const uuidPattern = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
 const uuidText = (meaning: string) => z.string().regex(uuidPattern, { error: "must be a UUID" }).describe(meaning);
-
-const cidrText = (meaning: string) =>
-    z
-        .string()
-        .regex(/^\d{1,3}(\.\d{1,3}){3}\/\d{1,2}$/, { error: "must be a network such as 10.1.2.0/24" })
-        .describe(meaning);
 
 const projectSchema = z
     .strictObject({
@@ -89,76 +83,24 @@ const keyPairSchema = z
 /** Policies of server groups, as Nova names them. */
 export const serverGroupPolicy = z.enum(["none", "soft-anti-affinity", "anti-affinity", "soft-affinity", "affinity"]);
 
-const portList = (protocol: string) =>
-    z
-        .array(z.union([z.int().min(1).max(65535), portRange]))
-        .optional()
-        .describe(`${protocol} ports, or ranges such as \`20000-22000\`. Default: none.`);
-
-const furtherPortsSchema = z
-    .strictObject({
-        tcp: portList("TCP"),
-        udp: portList("UDP"),
-        hosts: z
-            .array(z.string().min(1))
-            .optional()
-            .describe("Hosts on which they are opened, by name or range. Default: none."),
-        pools: z.array(z.string().min(1)).optional().describe("Pools on whose hosts they are opened. Default: none."),
-        from: z
-            .array(z.string().min(1))
-            .min(1)
-            .describe(
-                "Who may connect: `hosts` for the site's own, `admins`, `clients`, `webClients`, or networks such as `10.1.2.0/24`.",
-            ),
-    })
-    .describe("Ports of a program that the site does not run itself.");
-
 const securitySchema = z
     .strictObject({
         manage: booleanField(
-            "Create a security group for each kind of service, with rules that follow from this file. With `false`, ports have only the groups listed in `groups`.",
+            "Create a security group for each kind of service, with rules that follow from this file and its `firewall`. With `false`, ports have only the groups listed in `groups`.",
             true,
         ),
-        admins: z
-            .array(cidrText("Network."))
-            .default([])
-            .describe(
-                "Networks that may use SSH and Mesos' operator API. The machine that runs Pulumi must be in one of them.",
-            ),
-        clients: z
-            .array(cidrText("Network."))
-            .default([])
-            .describe(
-                "Networks that may use ZooKeeper, the masters, Marathon, the ports of tasks and all pages, e.g. for frameworks outside the site. For browsers, use `webClients`.",
-            ),
-        webClients: z
-            .array(cidrText("Network."))
-            .optional()
-            .describe(
-                "Networks that may use only the load balancers' HTTP, HTTPS and health ports, and the workloads' pages. Default: none.",
-            ),
-        hostNetworks: z
-            .array(cidrText("Network."))
-            .optional()
-            .describe(
-                "Networks of the site's hosts. Every address in them may use the ports that are open to all hosts, so a new host there needs no rule. Adjacent ports then share a rule. Default: hosts outside the project are admitted by their own addresses.",
-            ),
         addressGroups: z
             .boolean()
             .optional()
             .describe(
                 "Keep the sources of rules in Neutron's address groups, so that a new host needs no rule. Some clouds accept such rules but then admit everybody: read docs/openstack.md first. Default: `false`.",
             ),
-        ports: z
-            .record(z.string(), furtherPortsSchema)
-            .optional()
-            .describe("Further ports to open, by names of your choice. Default: none."),
         groups: z
             .array(uuidText("Id."))
             .default([])
             .describe("Ids of additional security groups for all ports. The project's default group is not used."),
     })
-    .describe("Who can reach the ports of the virtual machines.");
+    .describe("The security groups of the virtual machines. `firewall` says whom they admit.");
 
 export const openstackSchema = z
     .strictObject({

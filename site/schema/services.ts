@@ -190,7 +190,7 @@ export const marathonSchema = z
 const metronomeAccessSchema = z
     .strictObject({
         restricted: booleanField(
-            "Keep tasks away from the port, with nftables on the hosts and with OpenStack's security groups.",
+            "Admit only the services that need it, administrators and `networks`, and no task. With `false`, its port is as open as Marathon's.",
             true,
         ),
         networks: z
@@ -204,7 +204,7 @@ const metronomeAccessSchema = z
             )
             .optional()
             .describe(
-                "Networks that may run jobs, besides `openstack.security.admins`. Agents in them stay excluded, unless one is listed as `ADDRESS/32`. Default: none; on bare metal, `up` and the verbs connect through SSH.",
+                "Networks that may run jobs, besides `firewall.admins`. Agents in them stay excluded, unless one is listed as `ADDRESS/32`. Default: none; on bare metal, `up` and the verbs connect through SSH.",
             ),
         users: z
             .array(z.string().regex(/^[A-Za-z_][\w.-]*$/, { error: "must be a login name" }))

@@ -7,6 +7,12 @@ export const tcpPort = (use: string, defaultPort: number) =>
 
 export const portRange = z.string().regex(/^\d{1,5}-\d{1,5}$/, { error: "must be a range such as 31000-32000" });
 
+export const cidrText = (meaning: string) =>
+    z
+        .string()
+        .regex(/^\d{1,3}(\.\d{1,3}){3}\/\d{1,2}$/, { error: "must be a network such as 10.1.2.0/24" })
+        .describe(meaning);
+
 /** @param options `remark`: further sentences of the description */
 export const durationSec = (
     meaning: string,

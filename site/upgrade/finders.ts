@@ -1,5 +1,6 @@
 /** Whoever changes a default adds a finder here, or to the workload. */
 import type { Finder } from "./changedDefault";
+import { findFirewallChanges } from "./firewall";
 import { findMesosDefaults } from "./mesos";
 import { findAutoInitialize } from "./registry";
 import { findServerDefaults } from "./servers";
@@ -13,4 +14,5 @@ export const finders: readonly Finder[] = [
     findAutoInitialize,
     findSharedUsers,
     findTls,
+    findFirewallChanges,
 ];

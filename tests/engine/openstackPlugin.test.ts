@@ -32,6 +32,7 @@ const site: Site = {
 const small: Site = {
     cluster: "small",
     distribution: inner["distribution"],
+    firewall: inner["firewall"],
     openstack: {
         ...(site["openstack"] as Site),
         networks: { lan: { id: "11111111-2222-4333-8444-555555555555", cidr: "10.55.0.0/24" } },

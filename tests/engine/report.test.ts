@@ -91,7 +91,7 @@ test("a change of everything: dangers, the order with the leader last, drift, an
         names: ["zookeeper-bm3"],
         lines: ["/etc/zookeeper/conf/zoo.cfg has different content"],
     });
-    expect(all.unseen.join("\n")).toContain("agent-bm5: kept as recorded: bm5: refresh: cannot reach it");
+    expect(all.unseen.join("\n")).toContain("agent-bm5, firewall-bm5: kept as recorded: bm5: refresh: cannot reach it");
     expect(stack.done()).toEqual([]);
 });
 

@@ -24,7 +24,7 @@ test("a hand-edited file is shown by refresh and mended by up, on that host only
     const refresh = stack.pulumi("refresh", "-s", "test", "--yes", "--skip-preview", "--diff");
     expect(refresh.text).toContain("bm3: /etc/zookeeper/conf/zoo.cfg has different content");
     expect(findLabSecrets(refresh.text + stack.readState())).toEqual([]);
-    expect(stack.deploy("--diff")).toMatch(/- tickTime=1[^]*1 updated\s+32 unchanged/);
+    expect(stack.deploy("--diff")).toMatch(/- tickTime=1[^]*1 updated\s+39 unchanged/);
     expect(stack.done()).toEqual(["converge zookeeper bm3"]);
 });
 
@@ -57,7 +57,10 @@ test("an up without a preview refuses a server id that moves to another host, an
 });
 
 test("destroy takes agents off before masters, and masters before ZooKeeper", () => {
-    expect(stack.pulumi("destroy", "-s", "test", "--yes", "--skip-preview").text).toContain("33 deleted");
-    const tiers = stack.done().flatMap((line) => /^remove (\w+)/.exec(line)?.[1] ?? []);
+    expect(stack.pulumi("destroy", "-s", "test", "--yes", "--skip-preview").text).toContain("40 deleted");
+    const done = stack.done();
+    const tiers = done.flatMap((line) => /^remove (?!firewall)(\w+)/.exec(line)?.[1] ?? []);
     expect(tiers).toEqual(["pool", "masters", "zookeeper"].flatMap((tier) => [tier, tier, tier]));
+    for (const host of ["bm1", "bm6"])
+        expect(done.findLast((line) => line.endsWith(host))).toBe(`remove firewall ${host}`);
 });

@@ -46,12 +46,14 @@ beforeAll(() => {
 });
 afterAll(() => stack.remove());
 
+/** The hosts' rules follow the port of SSH, which these tests change. */
+const readDone = (): string[] => stack.done().filter((line) => !line.startsWith("converge firewall"));
 const stepsIn = (lines: readonly string[]): string[] => lines.filter((line) => /^(kernel|cvmfs|undo)/.test(line));
 
 test("steps run once, in order, before the services of the host, and their secrets are hidden", () => {
     stack.declare(siteWith([first, second], { gcDelayHours: 24 }));
     const text = stack.deploy("--diff");
-    const done = stack.done();
+    const done = readDone();
     expect(stepsIn(done)).toEqual([expect.stringMatching(/^kernel on \d/), "cvmfs by squid"]);
     expect(done.indexOf("cvmfs by squid")).toBeLessThan(done.indexOf("converge pool/relval bm6"));
     expect(text + stack.readState()).not.toContain(TOKEN);
@@ -71,7 +73,7 @@ test("a step that fails stops the host's services and shows its output; another 
     expect(text).toContain("bm6: setup step cvmfs: exit status 1\n");
     expect(text).toContain("no proxy for [secret]");
     expect(text).not.toContain(TOKEN);
-    expect([ok, stack.done()]).toEqual([false, ["cvmfs tries"]]);
+    expect([ok, readDone()]).toEqual([false, ["cvmfs tries"]]);
 });
 
 test("a step whose host does not answer stays pending with the host's services, and runs in the next up that reaches it", () => {
@@ -86,11 +88,11 @@ test("a step whose host does not answer stays pending with the host's services, 
     const text = stack.deploy();
     expect(text).toMatch(/warning: bm6: setup step cvmfs stays pending: cannot reach/);
     expect(text).toContain("bm6: the change of pool/relval stays pending: one of its setup steps is pending");
-    expect(stack.done()).toEqual([]);
+    expect(readDone()).toEqual([]);
 
     useSsh(ssh);
     stack.deploy();
-    expect(stack.done()).toEqual(["cvmfs by other", "converge pool/relval bm6"]);
+    expect(readDone()).toEqual(["cvmfs by other", "converge pool/relval bm6"]);
 });
 
 test("after Ctrl-C the run waits for a script, and the next one records it and undoes a removed step; ssh finds a file of the project", async () => {
@@ -115,8 +117,8 @@ test("after Ctrl-C the run waits for a script, and the next one records it and u
     engine.kill("SIGINT");
     await ended;
     expect(text).toContain("bm6: setup step kernel has finished");
-    expect(stepsIn(stack.done())).toEqual(["kernel with ours"]);
+    expect(stepsIn(readDone())).toEqual(["kernel with ours"]);
     declare(slow);
     stack.deploy();
-    expect(stepsIn(stack.done())).toEqual(["undo cvmfs"]);
+    expect(stepsIn(readDone())).toEqual(["undo cvmfs"]);
 });

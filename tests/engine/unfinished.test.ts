@@ -63,7 +63,8 @@ test("an app, a changed host and a new host that do not get healthy are undone w
     expect(dangers.flatMap(({ kind, text }) => (kind === "unfinished" ? text : [])).join()).toMatch(
         /the last change failed half-way, and this run continues it: .*agent-bm6 \(bm6: health: /,
     );
-    expect(stack.deploy()).toContain("2 updated");
+    // The app, the agent, and the rules of six hosts.
+    expect(stack.deploy()).toContain("8 updated");
     expect([readAgentSettings(), await readCommand()]).toEqual([before, "serve"]);
     expect(stack.done().filter((line) => line.includes("pool/"))).toEqual([
         "converge pool/relval bm6",

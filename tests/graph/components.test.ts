@@ -1,7 +1,7 @@
 /** Sites from single components and from named `MesosSite`s, with Pulumi's mocks. */
 import * as pulumi from "@pulumi/pulumi";
 import * as mesos from "../../api";
-import { changed, openstackSection, smallSite, type Tree } from "../unit/site/sites";
+import { changed, cloudSections, openstackSection, smallSite, type Tree } from "../unit/site/sites";
 import { register, type Registered } from "./register";
 
 const run = (program: () => unknown): Promise<Registered[]> => register({}, {}, undefined, program);
@@ -127,10 +127,11 @@ test("so do hosts on OpenStack, as the parents of their machines", async () => {
         Object.fromEntries(zones.map((zone) => [`failureDomains ${zone} network`, "n"])),
         openstackSection(),
     );
+    const firewall = { admins: ["10.9.0.0/16"] };
     const hosts = listHosts({ kind: "openstack", flavor: "f" });
-    const ofStackFile = await register(withSchedulers(changed({ openstack, hosts })));
+    const ofStackFile = await register(withSchedulers(changed({ openstack, firewall, hosts })));
     const ofParts = await run(() => {
-        const site = createSite({ openstack: openstack as unknown as mesos.ComponentSiteArgs["openstack"] });
+        const site = createSite({ firewall, openstack: openstack as unknown as mesos.ComponentSiteArgs["openstack"] });
         const createHost = (number: number, zone: string) =>
             new mesos.OpenStackHost(`bm${number}`, { site, flavor: "f", address: `10.0.0.${number}`, zone });
         declareParts(createHost, site);
@@ -168,7 +169,10 @@ test("an ensemble can stand alone, and leaves its root to other clients", async 
     const all = await run(
         () => new mesos.ZooKeeperEnsemble("zk", { site: new mesos.ComponentSite("zk"), hosts: [onVm(1, "a")] }),
     );
-    expect(all.filter(({ type }) => type.endsWith("HostConfig")).map(({ name }) => name)).toEqual(["zk:zookeeper-bm1"]);
+    expect(all.filter(({ type }) => type.endsWith("HostConfig")).map(({ name }) => name)).toEqual([
+        "zk:firewall-bm1",
+        "zk:zookeeper-bm1",
+    ]);
     expect(named(all, "zk:zookeeper")?.inputs).toMatchObject({ mode: "shared" });
 });
 
@@ -212,7 +216,8 @@ describe("MesosSite", () => {
                     weights: { services: 2 },
                     monitoring: { hosts: ["bm1"] },
                     loadBalancer: { hosts: ["bm2"] },
-                    openstack: changed({ "failureDomains a network": "n" }, openstackSection()),
+                    ...cloudSections(),
+                    "openstack failureDomains a network": "n",
                     "hosts vm1": {
                         kind: "openstack",
                         flavor: "f",

@@ -15,7 +15,7 @@ import {
     serverHostSamples,
     zookeeperSamples,
 } from "../support/fieldSamples";
-import { openstackSection, type Tree } from "../unit/site/sites";
+import { cloudSections, type Tree } from "../unit/site/sites";
 import { countRuns } from "../support/searches";
 import { type Outcome, tryChange } from "./fieldChanges/trial";
 import { forgetConsents, giveConsents } from "../support/consents";
@@ -41,7 +41,7 @@ const registered = (number: number, zone: string): Tree => ({ kind: "bareMetal",
 const site: Tree = {
     cluster: "fields",
     distribution: { kind: "apt" },
-    openstack: openstackSection(),
+    ...cloudSections(),
     hosts: {
         m1: registered(1, "a"),
         m2: registered(2, "b"),

@@ -1,6 +1,6 @@
 /** The resources of virtual machines, with Pulumi's mocks. */
 import { findAccessChanges } from "../../operations/report/accessChanges";
-import { changed, openstackSection } from "../unit/site/sites";
+import { changed, cloudSections } from "../unit/site/sites";
 import { register, type Registered, siteOf } from "./register";
 
 const types = {
@@ -18,7 +18,7 @@ const network = "5b2e7c1a-9d34-4c60-8f2b-7a1e3d5c9b02";
 /** Three masters on machines with data volumes, a pool of two that boot from volumes, a second project, a registered pool. */
 function hybrid(changes: Record<string, unknown> = {}): Record<string, unknown> {
     return changed({
-        openstack: openstackSection(),
+        ...cloudSections(),
         "openstack projects q": { cloud: "d", region: "r" },
         "openstack networks storage": { id: network },
         "openstack failureDomains a network": "n",

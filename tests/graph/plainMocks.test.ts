@@ -22,8 +22,8 @@ test("a site on its own network and provider registers everything, and its hosts
             failureDomains: { a: {} },
             images: { debian: { name: "debian" } },
             keyPairs: { key: {} },
-            security: { admins: ["192.0.2.0/24"] },
         },
+        firewall: { admins: ["192.0.2.0/24"] },
     });
     const common = { site, zone: "a", flavor: "small" };
     const head = new mesos.OpenStackHost(

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { MesosSite } from "../../components/mesosSite";
-import { changed, openstackSection } from "../unit/site/sites";
+import { changed, cloudSections } from "../unit/site/sites";
 import { register, type Registered } from "./register";
 import "../../workloads/components";
 
@@ -18,7 +18,7 @@ async function registerBelowParent(): Promise<Registered[]> {
     const site = changed({
         cluster: "kept",
         confirm: "kept:volumes:/db",
-        openstack: openstackSection(),
+        ...cloudSections(),
         "openstack failureDomains a network": "n",
         "hosts vm1": {
             kind: "openstack",

@@ -20,6 +20,7 @@ describe("the lab's site", () => {
             "agent-bm4",
             "agent-bm5",
             "agent-bm6",
+            ...[1, 2, 3, 4, 5, 6].map((number) => `firewall-bm${number}`),
             "master-bm1",
             "master-bm2",
             "master-bm3",
@@ -27,6 +28,13 @@ describe("the lab's site", () => {
             "zookeeper-bm2",
             "zookeeper-bm3",
         ]);
+    });
+
+    test("has all hosts' rules before any other service, which depends only on those of its own host", () => {
+        const services = all.filter(({ type }) => type === "mesos:index:HostConfig");
+        expect(services.slice(0, 6).filter(({ name }) => !name.startsWith("firewall-"))).toEqual([]);
+        const ofAgent = services.find(({ name }) => name === "agent-bm4")?.options.dependsOn ?? [];
+        expect(ofAgent.filter((name) => name.includes("firewall-"))).toEqual(["firewall-bm4"]);
     });
 
     test("has one component each for the ensemble, the masters and every pool", () => {
@@ -37,6 +45,7 @@ describe("the lab's site", () => {
             "pulumi-mesos:mesos:AgentPool build",
             "pulumi-mesos:mesos:AgentPool relval",
             "pulumi-mesos:mesos:MesosMasters masters",
+            "pulumi-mesos:shared:Firewall firewall",
             "pulumi-mesos:shared:SiteCertificates certificates",
             "pulumi-mesos:shared:SiteSecrets secrets",
             "pulumi-mesos:zookeeper:ZooKeeperEnsemble zookeeper",
@@ -74,7 +83,9 @@ describe("the site's own work", () => {
             "pulumi-mesos:workloads:WorkQueue work-queue",
             "pulumi-mesos:workloads:WorkQueueCatalog work-queue-catalog",
         ]);
-        expect(names(all, "mesos:index:HostConfig").filter((name) => !/^(agent|master|zookeeper)/.test(name))).toEqual([
+        expect(
+            names(all, "mesos:index:HostConfig").filter((name) => !/^(agent|master|zookeeper|firewall)/.test(name)),
+        ).toEqual([
             "catalog-mesos3",
             "production-pilot-store1",
             "validation-pass1-store1",
@@ -188,7 +199,9 @@ describe("existing ZooKeeper and masters", () => {
 
     test("are used and not created", async () => {
         const all = await register(attached(), given);
-        expect(names(all, "mesos:index:HostConfig")).toEqual(["agent-bm4", "agent-bm5", "agent-bm6"]);
+        expect(names(all, "mesos:index:HostConfig")).toEqual(
+            ["agent", "firewall"].flatMap((kind) => [4, 5, 6].map((number) => `${kind}-bm${number}`)),
+        );
         expect(names(all, "pulumi-mesos:mesos:MesosMasters")).toEqual([]);
     });
 

@@ -10,7 +10,7 @@ config:
       failureDomains: {az1: {}}
       images: {debian: {name: debian-12.1}}
       keyPairs: {elastic: {publicKeyFile: /var/lib/pulumi-mesos/hybrid/id_ed25519.pub}}
-      security: {admins: [10.77.0.1/32]}
+    firewall: {admins: [10.77.0.1/32, 10.214.0.1/32]}
     hosts:
       vm1: {kind: openstack, flavor: m1.tiny}
       vm2: {kind: openstack, flavor: m1.nowhere} # fits on no compute host

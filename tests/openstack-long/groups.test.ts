@@ -25,10 +25,10 @@ test("the model site's groups, rules and ports fit the stock quotas of two proje
     model.declare((site) => {
         site.openstack["projects"] = { mesos: { cloud: "lab-one" }, tests: { cloud: "lab-two" } };
         site.openstack["networks"] = { campus: { name: "provider", cidr: "10.77.0.0/24" } };
-        const security = { ...site.openstack["security"], hostNetworks: ["10.77.0.0/24"] };
+        Object.assign(site["firewall"] as object, { hostNetworks: ["10.77.0.0/24"] });
         const zones = Object.keys(site.openstack["failureDomains"] ?? {});
         const failureDomains = Object.fromEntries(zones.map((name, index) => [name, { zone: `az${index + 1}` }]));
-        Object.assign(site.openstack, { security, failureDomains });
+        Object.assign(site.openstack, { failureDomains });
         for (const image of Object.values(site.openstack["images"] ?? {}))
             Object.assign(image as object, { id: undefined, name: "debian-12.1" });
         // No machine is created, but every run checks that they would fit. Nova's stock quota is ten.
@@ -67,7 +67,7 @@ test("the model site's groups, rules and ports fit the stock quotas of two proje
 });
 
 describe("a site with one virtual master and a registered agent", () => {
-    function declareSite(security: object): void {
+    function declareSite({ addressGroups, hostNetworks }: Record<string, unknown>): void {
         hybrid.declare((site) => {
             site.hosts = {
                 os1: { ...site.hosts["os[1-3]"], dataVolume: undefined },
@@ -76,7 +76,8 @@ describe("a site with one virtual master and a registered agent", () => {
             Object.assign(site.zookeeper, { members: { os1: 1 } });
             Object.assign(site.masters, { members: ["os1"] });
             Object.assign(site, { pools: { metal: { ...site.pools["metal"], hosts: ["hy1"] } } });
-            site.openstack["security"] = { admins: ["10.77.0.1/32"], ...security };
+            site.openstack["security"] = { addressGroups };
+            Object.assign(site, { firewall: { admins: ["10.77.0.1/32"], hostNetworks } });
         });
     }
 
@@ -87,7 +88,7 @@ describe("a site with one virtual master and a registered agent", () => {
         );
 
     /** The agent's connections to ZooKeeper and the master stay, and new ones succeed all the time. */
-    async function changeUnderLoad(security: object): Promise<void> {
+    async function changeUnderLoad(security: Record<string, unknown>): Promise<void> {
         const listConnections = () =>
             on("hy1", `ss -Htnp state established dst ${addressOf("os1")} | awk '/mesos/ {print $3, $4}' | sort`);
         const before = await listConnections();
@@ -101,7 +102,7 @@ describe("a site with one virtual master and a registered agent", () => {
             await on("hy1", script);
         };
         const [output] = await Promise.all([update, probe()]);
-        expect(output).not.toMatch(/HostConfig.*updat/);
+        expect(output).not.toMatch(/HostConfig (?!firewall-).*updat/);
         expect(await listConnections()).toBe(before);
     }
 

@@ -27,7 +27,7 @@ async function expectServed(): Promise<void> {
 const countRules = async () => (await holdings()).securityGroups.reduce((sum, { rules }) => sum + rules, 0);
 
 test("init and up give a hybrid site with three masters that serves an app", async () => {
-    const cloud = ["--cloud", "campus", "--image", "debian-12.1", "--admins", "10.77.0.1/32"];
+    const cloud = ["--cloud", "campus", "--image", "debian-12.1", "--admins", "10.77.0.1/32,10.214.0.1/32"];
     const hosts = [
         "--agents",
         addressOf("hy1"),

@@ -82,9 +82,9 @@ test("Ann deploys, and her machines get their properties and cloud-init data", a
         "zookeeper.members": { mesos1: 1 },
         "masters.members": ["mesos1"],
         "openstack.failureDomains.az1": { volumeZone: "az1" },
-        "openstack.security.hostNetworks": [`${addressOf("hy1")}/32`],
-        "openstack.security.webClients": [`${addressOf("hy2")}/32`],
-        "openstack.security.ports": { managers: { tcp: [9123], hosts: ["vm1"], from: ["hosts"] } },
+        "firewall.hostNetworks": [`${addressOf("hy1")}/32`],
+        "firewall.webClients": [`${addressOf("hy2")}/32`],
+        "firewall.ports": { managers: { tcp: [9123], hosts: ["vm1"], from: ["hosts"] } },
         "pools.virtual.hosts": ["vm1"],
         "pools.virtual.dataDir": "/data/mesos",
         "pools.virtual.resources.diskMiB": 512,
@@ -199,7 +199,7 @@ test("a rule and a property that were set by hand are drift, and the rule is tak
     expect(text).toContain(`campus-hosts: the undeclared rule ${id} admits 22/tcp from ${network}`);
     expect(text).toContain('its property alias is "other"');
 
-    edit({ "openstack.security.admins": ["10.77.0.1/32", network] });
+    edit({ "firewall.admins": ["10.77.0.1/32", network] });
     await run("preview", "--refresh", "--save-plan", "plan.json");
     expect(await up("--refresh", "--plan", "plan.json")).not.toContain("undeclared rule");
     expect(await run("stack", "export", "-s", "campus")).toContain(id);

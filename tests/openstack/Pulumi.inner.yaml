@@ -19,7 +19,7 @@ config:
                 debian: { name: debian-12.1 }
             keyPairs:
                 inner: { publicKeyFile: /var/lib/pulumi-mesos/hybrid/id_ed25519.pub }
-            security: { admins: [10.77.0.1/32] }
+        firewall: { admins: [10.77.0.1/32] }
 
         hosts:
             gate1: { kind: openstack, flavor: m1.tiny, address: 10.55.0.5, zone: az1, floatingIp: { pool: provider } }

@@ -126,6 +126,12 @@ async function withPrograms(run, work) {
     await tryToPrepare("the tests of the load balancer", () =>
         ensurePackages([{ file: "/usr/sbin/haproxy", package: "haproxy" }]),
     );
+    await tryToPrepare("the tests of the firewall", () =>
+        ensurePackages([
+            { file: "/usr/sbin/nft", package: "nftables" },
+            { command: "ip", package: "iproute2" },
+        ]),
+    );
     await tryToPrepare(
         "the tests of logins",
         async () => (process.env.PULUMI_MESOS_OAUTH2_PROXY ??= await ensureOauth2Proxy()),

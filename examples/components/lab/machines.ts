@@ -7,7 +7,8 @@ const ssh = {
     knownHostsFile: "/var/lib/pulumi-mesos/lab/known_hosts",
 };
 
-export const siteSettings = {};
+const thisMachine = ["10.213.0.1/32"];
+export const siteSettings = { firewall: { admins: thisMachine, clients: thisMachine } };
 
 export const createHosts = (site: ComponentSite) => ({
     hosts: [new BareMetalHost("m0", { site, address: "10.213.0.17", ssh })], // bm7

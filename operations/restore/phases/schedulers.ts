@@ -67,7 +67,7 @@ export const forgetOriginalSite = whileHeld(
 
 export const startDetached = whileHeld("start the schedulers, detached from Mesos", async (run) => {
     const { site, stack, progress } = run.context;
-    const servers = [...site.plan.schedulers.flatMap(({ members }) => members), ...(site.plan.firewalls ?? [])];
+    const servers = site.plan.schedulers.flatMap(({ members }) => members);
     const start = async (): Promise<number> => {
         // All at once: `up` would start those that are still installed one after the other.
         await controlHolds(

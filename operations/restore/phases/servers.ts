@@ -71,13 +71,13 @@ export const installCopies: Phase = (run) => {
     };
 };
 
-/** The same run installs restic. */
+/** The same run installs restic, and has the hosts that survive admit the new ones. */
 export const startZooKeeper: Phase = (run) => {
     const { site, stack, progress } = run.context;
     const { recorded, targets } = run.get("services");
     const isStarting = run.get("plan").parts.get("zookeeper")?.isStarting === true;
     const needsRepair = isStarting || hasCopies(run.get("plan"));
-    const tools = selectTargets(site, targets, site.plan.dataBackups ?? []);
+    const tools = selectTargets(site, targets, [...(site.plan.dataBackups ?? []), ...(site.plan.firewalls ?? [])]);
     const repair = (title: string, urns: readonly string[]): Promise<number> =>
         progress.runStep(title, () => stack.repairResources(urns), describeChanges);
     return {
@@ -85,7 +85,7 @@ export const startZooKeeper: Phase = (run) => {
         async apply() {
             await progress.runStep("services refreshed", () => stack.refreshResources(recorded));
             if (needsRepair) await repair("ZooKeeper", [...selectKind(run, "zookeeper"), ...tools]);
-            else if (tools.length > 0) await repair("restic", tools);
+            else if (tools.length > 0) await repair("hosts' tools and firewalls", tools);
             if (isStarting)
                 await progress.runStep(
                     "owners in ZooKeeper",

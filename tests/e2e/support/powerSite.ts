@@ -155,6 +155,8 @@ function describeSite(backup: object): object {
         },
         zookeeper: { members: { [HEAD]: 1 }, heapMiB: 128 },
         masters: { members: [HEAD] },
+        // Debian's User-mode Linux lacks the tables of nftables.
+        firewall: { bareMetal: "open" },
         pools: {
             build: { ...pools["build"], ...pool, hosts: [HEAD] },
             data: { ...pool, hosts: [VICTIM], dataDir: "/data/mesos", packages: [...pool.packages, ...TOOLS] },
@@ -168,7 +170,7 @@ function describeSite(backup: object): object {
             members: [HEAD],
             ...schedulerSource("metronome"),
             principal: "marathon",
-            // The store's host would get a firewall, for which Debian's User-mode Linux lacks the tables.
+            // The store's host would get rules all the same.
             access: { restricted: false },
         },
     };

@@ -4,9 +4,9 @@ import { on } from "./hosts";
 export async function remains(host: string): Promise<Record<string, string>> {
     const text = await on(
         host,
-        `echo "units=$(find /etc/systemd/system ! -type d | grep -E '/(mesos|zookeeper|pulumi-mesos-cleaner)' | tr '\\n' ' ')"
+        `echo "units=$(find /etc/systemd/system ! -type d | grep -E '/(mesos|zookeeper|pulumi-mesos-(cleaner|firewall))' | tr '\\n' ' ')"
          echo "processes=$( (pgrep -l 'mesos|java'; pgrep -lf 'mesos_[c]leaner') | tr '\\n' ' ')"
-         echo "files=$(find /etc/mesos /etc/zookeeper/conf -type f 2>/dev/null | tr '\\n' ' ')"`,
+         echo "files=$( (find /etc/mesos /etc/zookeeper/conf -type f; nft list tables | grep pulumi_mesos) 2>/dev/null | tr '\\n' ' ')"`,
     );
     return Object.fromEntries(
         text

@@ -45,6 +45,7 @@ export function testAccess(): void {
 
     test("without any setting, agents cannot reach Metronome", async () => {
         expect(await reaches(BUILDER, "root")).toBe(false);
+        // `up` goes through the masters.
         expect(await reaches(QUORUM[0], "nobody")).toBe(true);
     });
 
@@ -80,7 +81,7 @@ export function testAccess(): void {
             [STORE, "nobody", false],
             [OTHER_BUILDER, "metronome", true],
             [OTHER_BUILDER, "mesos-build", false],
-            [QUORUM[0], "root", false],
+            [BUILDER, "root", false],
         ] as const)
             expect([host, user, await reaches(host, user)]).toEqual([host, user, isAdmitted]);
         expect(await reaches(OTHER_BUILDER, "root", "127.0.0.1")).toBe(true);
@@ -114,10 +115,10 @@ export function testAccess(): void {
 }
 
 export function testRemoval(): void {
-    test("the rules and the frameworks' nodes are removed with Metronome and Marathon", async () => {
+    test("its rules and the frameworks' nodes are removed with Metronome and Marathon", async () => {
         declare();
         await up();
-        for (const host of [SERVER, STORE]) expect(await on(host, "nft list tables")).not.toContain("pulumi_mesos");
+        for (const host of [SERVER, STORE]) expect(await on(host, "nft list ruleset")).not.toMatch(/metronome|by_user/);
         const session = await openSession();
         const nodes = await session.getChildren("/").finally(() => session.close());
         expect(nodes.sort()).toEqual(["mesos", "zookeeper"]);

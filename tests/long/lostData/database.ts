@@ -41,6 +41,7 @@ function declare(stack: string, places: Readonly<Record<string, string>>): void 
     });
     const site = {
         ...{ cluster: "shop", ssh, distribution, backup, apps: ["e2e-apps"], jobs: ["e2e-jobs"] },
+        firewall: baseSite()["firewall"],
         hosts: Object.fromEntries(hosts),
         zookeeper: { members: { [head]: 1 }, heapMiB: 128 },
         masters: { members: [head] },

@@ -24,6 +24,7 @@ function declare(stack: string, head: string, agents: readonly string[]): void {
     const names = [...new Set([head, ...agents])];
     writeSite(stack, {
         ...{ cluster: "shop", ssh, distribution, backup, apps: ["e2e-apps"] },
+        firewall: baseSite()["firewall"],
         hosts: Object.fromEntries(
             names.map((name) => [name, { kind: "bareMetal", address: addressOf(name), zone: "a" }]),
         ),

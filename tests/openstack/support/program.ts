@@ -30,8 +30,9 @@ const site = new mesos.ComponentSite("shop", {
         ),
         images: { debian: { name: "debian-12.1" } },
         keyPairs: { shop: {} },
-        security: { admins: ["10.77.0.1/32"], groups: [group.id] },
+        security: { groups: [group.id] },
     },
+    firewall: { admins: ["10.77.0.1/32"] },
 });
 const common = { site, keyPair: key.name };
 const hosts = [1, 2, 3].map(

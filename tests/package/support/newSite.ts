@@ -35,6 +35,9 @@ export class NewSite {
             ...["--key", join(LAB, "id_ed25519"), "--host-keys", join(LAB, "known_hosts")],
         );
         mesos(this.folder, "stack", "select", "--create", STACK);
+        // The tests and their browser connect from this machine.
+        const here = [addressOf(SERVER).replace(/\d+$/, "1/32")];
+        this.edit({ firewall: { admins: here, clients: here, webClients: [] } });
     }
 
     public remove(): void {

@@ -129,8 +129,8 @@ test("a hybrid site leaves its addresses to the cloud, and names its region and 
         openstack: {
             projects: { main: { cloud: "mine", region: "north" } },
             networks: { lan: { id: idOf(2) } },
-            security: { hostNetworks: ["10.2.0.0/24"] },
         },
+        firewall: { hostNetworks: ["10.2.0.0/24"] },
         hosts: {
             vm1: { bootVolume: { sizeGiB: 40 } },
             worker1: { kind: "bareMetal" },

@@ -29,7 +29,7 @@ const ALLOWED = [
     // Hosts and their numbers.
     /^(hosts|ssh|openstack)\b|\.(host|hosts|members)(\.\w+)?$/,
     /^pools\.(kernel|\w+\.overrides|\w+\.systemdSupport|\w+\.resources\.cpus)$/,
-    /^metronome\.access\.networks$/,
+    /^firewall\.(clients|hostNetworks|bareMetal)$/,
     // Sources of programs.
     /^distribution\b|^pools\.build\.packages$/,
     /^(marathon|metronome)\.(image|tarball|package|program|javaOptions|heapMiB)\b/,

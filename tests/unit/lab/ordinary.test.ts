@@ -16,7 +16,8 @@ const DESCRIPTIVE = new Set(
     login min mount name names network networks package packages pools port principal privateKeyFile productions program
     project projects publicKeyFile quotas ref region releases retiredIds role roles serverGroups sessions setup
     sharedAddress slots sources stack state statusPort subnet to type update user users validations version volumeZone volumes
-    weights workDir worker zone deliveries hostKeys keyPairs tarballs release tags waitFor`.split(/\s+/),
+    weights workDir worker zone deliveries hostKeys keyPairs tarballs release tags waitFor
+    clients webClients`.split(/\s+/),
 );
 
 /** The tests' own code has these names too: for its waits, its requests and other servers. */

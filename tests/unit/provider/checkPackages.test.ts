@@ -10,7 +10,7 @@ import { InstallationSimulator } from "../../../provider/host/simulation";
 import { planSite, type SitePlan } from "../../../site";
 import { listServices } from "../../../site/plan/services";
 import { agentService, hostConfig, observation } from "../../fakes/host";
-import { changed, openstackSection, planOf, type Tree } from "../site/sites";
+import { changed, cloudSections, planOf, type Tree } from "../site/sites";
 
 const deploy = (changes: Tree, versions: Record<string, string> = {}): RecordedResource[] =>
     listServices(planOf(changed(changes))).map((spec) => ({
@@ -42,7 +42,7 @@ test.each<[string, Tree, string[]]>([
         "a machine that does not exist yet",
         {
             ...grown,
-            openstack: openstackSection(),
+            ...cloudSections(),
             "hosts bm7": { kind: "openstack", flavor: "f", address: "10.0.0.7", zone: "a" },
         },
         [],
@@ -54,7 +54,7 @@ test.each<[string, Tree, string[]]>([
 test("a machine and its bastion are reached at their recorded addresses, with the current user's key", () => {
     const site = {
         ...grown,
-        openstack: openstackSection(),
+        ...cloudSections(),
         "hosts gate": { kind: "openstack", flavor: "f", address: "10.0.0.8", zone: "a", floatingIp: { pool: "p" } },
         "hosts bm7": { kind: "openstack", flavor: "f", address: "10.0.0.7", zone: "a", ssh: { bastion: "gate" } },
     };
@@ -126,7 +126,7 @@ test("hosts with one fault share a message; a dead host and one with setup scrip
         systems: expect.objectContaining({ bm2: "Debian 13" }) as object,
         faults: [
             expect.stringMatching(
-                /^bm3: .*libzookeeper-java.*mesos on Debian 13:\s+https:\/\/\*\*\*@repo .*\n.*current key/,
+                /^bm3: .*libzookeeper-java.*mesos, nftables on Debian 13:\s+https:\/\/\*\*\*@repo .*\n.*current key/,
             ),
             expect.stringMatching(/^bm4, bm5: .* would remove tool\n.*dpkg --remove tool$/),
         ],

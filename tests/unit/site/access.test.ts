@@ -8,7 +8,7 @@ import { parseStack } from "../../../site/load";
 import { formatOpenPorts, listOpenPorts } from "../../../site/openPorts";
 import { taskUserOf } from "../../../site/plan/taskUsers";
 import { planWork } from "../../../site/plan/work";
-import { changed, faultsOf, openstackSection, planOf, type Tree, warningsOf } from "./sites";
+import { changed, faultsOf, cloudSections, planOf, type Tree, warningsOf } from "./sites";
 
 const readText = (file: string): string => readFileSync(join(__dirname, "../../..", file), "utf8");
 const readSite = (file: string): Tree => structuredClone(parseStack(readText(file), "/home/admin").config) as Tree;
@@ -25,7 +25,7 @@ function planned(tree: Tree) {
 const machines = (address: string): Tree => ({ kind: "openstack", address, zone: ["a", "b", "c"], flavor: "m" });
 const inCloud = (changes: Tree = {}): Tree =>
     example({
-        openstack: openstackSection(),
+        ...cloudSections(),
         "hosts mesos[1-3]": machines("10.0.0.[1-3]"),
         "hosts build[01-10]": machines("10.0.1.[1-10]"),
         ...changes,
@@ -89,13 +89,11 @@ describe("users of tasks", () => {
 });
 
 describe("Metronome", () => {
+    const RULES = "/etc/pulumi-mesos/firewall-builds.nft";
     function setOn(tree: Tree, host: string, name: string): string[] | undefined {
-        const rules = planOf(tree).firewalls?.find((spec) => spec.host === host)?.files[
-            "/etc/pulumi-mesos/firewall.nft"
-        ];
-        return (
-            new RegExp(`set ${name} {[^{}]*{([^}]*)}`).exec(rules?.content ?? "")?.[1]?.match(/[\w./-]+/g) ?? undefined
-        );
+        const rules = planOf(tree).firewalls?.find((spec) => spec.host === host)?.files[RULES];
+        const body = new RegExp(`set ${name} {([^}]*)}`).exec(rules?.content ?? "")?.[1];
+        return body?.match(/(?<=# look up )\S+|[\d./]+(?=,)/g) ?? undefined;
     }
     const remotesOf = (tree: Tree): string[] =>
         (planOf(tree).openstack?.securityGroups ?? [])
@@ -105,14 +103,13 @@ describe("Metronome", () => {
 
     test("its hosts admit the site's clients, and agents among these admit only the clients' users", () => {
         const site = example({ loadBalancer: { hosts: ["build01"] }, monitoring: { hosts: ["arm01"] } });
-        expect(setOn(site, "mesos2", "clients")).toEqual([
+        expect(setOn(site, "mesos2", "metronomeClients")).toEqual([
             "10.0.0.1/32",
             "10.0.0.2/31",
             "10.0.0.21/32",
             "10.0.1.1/32",
             "10.0.2.1/32",
         ]);
-        expect(setOn(site, "mesos2", "networks")).toEqual(["10.9.0.0/24"]);
         expect(["store1", "build01", "arm01", "build02"].map((host) => setOn(site, host, "users"))).toEqual([
             ["root", "mesos-store"],
             ["root", "haproxy"],
@@ -121,8 +118,7 @@ describe("Metronome", () => {
         ]);
     });
 
-    test("without networks, nobody outside the site is admitted; another agent does not restart Metronome", () => {
-        expect(setOn(example({ "metronome access": undefined }), "mesos2", "networks")).toBeUndefined();
+    test("another agent does not restart Metronome", () => {
         const grown = example({ "pools services hosts": ["store1", "mesos1"] });
         expect(setOn(grown, "mesos2", "agents")).toContain("10.0.0.1/32");
         expect(planOf(grown).schedulers[1]).toEqual(planOf(example()).schedulers[1]);
@@ -132,14 +128,18 @@ describe("Metronome", () => {
         [{}, "9000"],
         [{ "metronome tls": false }, "{ 9000, 9942 }"],
     ])("the rules cover every port of its API: %j", (changes, ports) => {
-        const rules = planOf(example(changes)).firewalls?.map(({ files }) => files["/etc/pulumi-mesos/firewall.nft"]);
-        const guarded = rules?.flatMap((file) => file?.content.match(/(?<=tcp dport ).*(?= jump| reject)/g) ?? []);
+        const rules = planOf(example({ ...changes, "firewall bareMetal": "open" })).firewalls?.map(
+            ({ files }) => files[RULES],
+        );
+        const guarded = rules?.flatMap(
+            (file) => file?.content.match(/(?<=tcp dport ).*(?= jump by_user| goto refuse)/g) ?? [],
+        );
         expect(new Set(guarded)).toEqual(new Set([ports]));
     });
 
     test("its security group admits the store's host, but not all hosts", () => {
         expect(remotesOf(inCloud())).toEqual(["builds-metronome", "10.0.0.21/32", "10.9.0.0/16", "10.9.0.0/24"]);
-        const open = inCloud({ "metronome access": { restricted: false } });
+        const open = inCloud({ "metronome access": { restricted: false }, "firewall bareMetal": "open" });
         expect(remotesOf(open)).toContain("builds-hosts");
         expect(planOf(open).firewalls).toEqual([]);
     });
@@ -170,7 +170,7 @@ describe("open ports", () => {
     );
 
     test("the list follows security groups and settings", () => {
-        const { site, plan } = planned(inCloud({ "marathon authentication": false }));
+        const { site, plan } = planned(inCloud({ "marathon authentication": false, "firewall bareMetal": "open" }));
         const list = listOpenPorts(site, plan);
         expect(list.filter(({ service }) => service === "agent").map(({ openTo }) => openTo)).toEqual([
             "everybody who can reach the bare-metal hosts",

@@ -3,7 +3,7 @@ import type { RecordedResource } from "../../../clients/pulumiState";
 import type { JsonObject } from "../../../common/json";
 import { formatIssues, planSite } from "../../../site";
 import { planWork } from "../../../site/plan/work";
-import { changed, faultsOf, openstackSection, textOf, type Tree, warningsOf } from "./sites";
+import { changed, faultsOf, cloudSections, textOf, type Tree, warningsOf } from "./sites";
 
 const declare = (changes: Tree = {}): Tree =>
     changed({
@@ -66,7 +66,7 @@ test("a shared address must be free, and a cloud must allow it", () => {
         { message: "is the address of bm4" },
     ]);
     const inCloud = {
-        openstack: openstackSection(),
+        ...cloudSections(),
         "hosts lb[1-2]": { kind: "openstack", flavor: "small", address: "10.0.1.[1-2]", zone: "a" },
         loadBalancer: { hosts: ["lb[1-2]"], sharedAddress: "10.0.1.9" },
     };

@@ -63,8 +63,9 @@ test("the unit changes with the declaration, but not with the administrator's ho
 test("Metronome's firewall admits the autoscaler, but no elastic host", () => {
     const siteWith = (network: string): Tree =>
         elasticSite({ "frameworks metronome": {}, metronome: { members: ["bm3"], access: { networks: [network] } } });
-    expect(textOf(planOf(siteWith("10.8.0.0/16")).firewalls ?? [], "/etc/pulumi-mesos/firewall.nft")).toMatch(
-        /10\.0\.0\.1\b/,
+    const onServer = planOf(siteWith("10.8.0.0/16")).firewalls?.filter(({ host }) => host === "bm3") ?? [];
+    expect(textOf(onServer, "/etc/pulumi-mesos/firewall-small.nft")).toMatch(
+        /set metronomeClients {[^}]*10\.0\.0\.1\//,
     );
     expect(faultsOf(siteWith("10.0.0.11/32"))).toMatchObject([{ code: "AUTOSCALE_HOST" }]);
 });

@@ -1,11 +1,11 @@
-import { changed, openstackSection, type Tree } from "./sites";
+import { changed, cloudSections, type Tree } from "./sites";
 
 /** The small site with the elastic pool `burst`: up to three of vm1 to vm4, each with 2 CPUs. */
 export const elasticSite = (changes: Tree = {}): Tree =>
     changed(
         changes,
         changed({
-            openstack: openstackSection(),
+            ...cloudSections(),
             "hosts vm[1-4]": { kind: "openstack", flavor: "f", address: "10.0.0.[11-14]", zone: ["a", "b", "c"] },
             "pools burst": {
                 hosts: ["vm[1-4]"],

@@ -2,7 +2,7 @@
 import { SITE_PAGES_FILE } from "../../../programs/pages/settings";
 import { listServices } from "../../../site/plan/services";
 import { releaseSite } from "../../support/releaseSite";
-import { changed, faultsOf, openstackSection, planOf, textOf } from "./sites";
+import { changed, faultsOf, cloudSections, planOf, textOf } from "./sites";
 
 test("every service with a page gets the links, and none restarts for them", () => {
     const linked = listServices(planOf(releaseSite())).filter(({ files }) => SITE_PAGES_FILE in files);
@@ -17,7 +17,7 @@ test("every service with a page gets the links, and none restarts for them", () 
 });
 
 test("the page may only view roles, passes Metronome's firewall, and keeps its passwords to itself", () => {
-    const { masters, pools, frontPages = [], firewalls = [] } = planOf(releaseSite());
+    const { cluster, masters, pools, frontPages = [], firewalls = [] } = planOf(releaseSite());
     const acls = Object.entries(JSON.parse(textOf(masters.members, "/etc/mesos/acls.json")) as object);
     expect(acls.filter((acl) => JSON.stringify(acl).includes("front-page")).map(([action]) => action)).toEqual([
         "view_roles",
@@ -30,14 +30,14 @@ test("the page may only view roles, passes Metronome's firewall, and keeps its p
     expect(
         textOf(
             firewalls.filter(({ host }) => host === "bm3"),
-            "/etc/pulumi-mesos/firewall.nft",
+            `/etc/pulumi-mesos/firewall-${cluster}.nft`,
         ),
-    ).toContain('"mesos-front-page"');
+    ).toContain("# look up mesos-front-page");
 });
 
 test("security groups admit the audience to this port alone", () => {
     const site = changed({
-        openstack: openstackSection(),
+        ...cloudSections(),
         "hosts vm1": { kind: "openstack", address: "10.0.1.1", zone: "a", flavor: "m", image: "i", keyPair: "k" },
         frontPage: { hosts: ["vm1"], from: ["10.7.0.0/16"] },
     });

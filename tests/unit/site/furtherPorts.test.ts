@@ -1,11 +1,11 @@
-/** `openstack.security.ports` admits exactly what it declares. */
+/** `firewall.ports` admits exactly what it declares. */
 import fc from "fast-check";
 import { planSite, type SitePlan } from "../../../site";
 import { listOpenPorts } from "../../../site/openPorts";
 import { isWithin } from "../../../site/plan/addresses";
 import { nameRule } from "../../../site/plan/cloudNames";
 import { countRuns } from "../../support/searches";
-import { changed, faultsOf, openstackSection, planOf, type Tree, warningsOf } from "./sites";
+import { changed, faultsOf, cloudSections, planOf, type Tree, warningsOf } from "./sites";
 
 const resources = { cpus: 4, memMiB: 4096, diskMiB: 10000 };
 const POOLS = { build: ["vm1", "vm2"], batch: ["vm3", "far"] };
@@ -17,17 +17,18 @@ const SENDERS = {
     "10.6.0.0/24": ["10.6.0.1"],
 };
 
-const declare = (ports: Tree | undefined, security: Tree = {}): Tree =>
+const declare = (ports: Tree | undefined, { addressGroups, ...networks }: Tree = {}): Tree =>
     changed({
-        openstack: openstackSection(),
+        ...cloudSections(),
         "openstack projects q": { cloud: "other" },
-        "openstack security": {
+        "openstack security addressGroups": addressGroups,
+        firewall: {
             admins: ["10.9.0.0/16"],
             clients: ["10.8.0.0/16"],
             webClients: ["10.7.0.0/16"],
-            ...security,
+            ...networks,
         },
-        "openstack security ports": ports,
+        "firewall ports": ports,
         "hosts vm[1-3]": { kind: "openstack", project: "p", flavor: "small", address: "10.0.1.[1-3]", zone: "a" },
         "hosts far": { kind: "openstack", project: "q", flavor: "small", address: "10.0.2.1", zone: "a" },
         "pools build": { hosts: POOLS.build, resources },
@@ -127,8 +128,8 @@ test.each<[Tree, string]>([
     [{ pools: ["work"] }, "warning GROUPS_UNMANAGED"],
     [{ tcp: ["5000-6000"] }, "warning PORT_OF_SERVICE.tcp"],
 ])("%j gets one message: %s", (change, expected) => {
-    const site = declare({ manager: { ...manager, ...change } }, { clients: [] });
-    const prefix = "openstack.security.ports.manager";
+    const site = declare({ manager: { ...manager, ...change } }, { clients: [], bareMetal: "open" });
+    const prefix = "firewall.ports.manager";
     const messages = Object.entries({ error: faultsOf(site), warning: warningsOf(site) }).flatMap(([kind, issues]) =>
         issues
             .filter(({ path }) => path.startsWith(prefix))

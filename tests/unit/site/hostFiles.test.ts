@@ -239,7 +239,7 @@ describe("another address for SSH", () => {
         const { result } = planStackFile(file);
         if ("issues" in result) return result.issues;
         return listServices(result.plan)
-            .filter(({ host }) => host !== "m1")
+            .filter(({ host, service }) => host !== "m1" && service.kind !== "firewall")
             .map(({ connection }) => [connection.address, connection.sshAddress]);
     }
 

@@ -1,5 +1,5 @@
 import { assignedZone } from "../../../site/plan/hosts";
-import { changed, faultsOf, openstackSection, planOf, smallSite, type Tree } from "./sites";
+import { changed, faultsOf, cloudSections, planOf, smallSite, type Tree } from "./sites";
 
 /** What must never change for a host when others come and go. */
 function identities(site: Tree) {
@@ -24,7 +24,7 @@ function build(names: string, addresses: string): Tree {
         zone: ["a", "b", "c"],
     };
     return changed({
-        openstack: openstackSection(),
+        ...cloudSections(),
         [`hosts ${names}`]: { ...vm, address: addresses },
         domain: { region: "here" },
         "pools build": { hosts: [names], resources: { cpus: 1, memMiB: 512, diskMiB: 1024 } },

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import type { RuleGroup } from "../../../site/plan/alerts";
 import { listServices } from "../../../site/plan/services";
-import { changed, faultsOf, openstackSection, planOf, textOf, warningsOf } from "./sites";
+import { changed, faultsOf, cloudSections, planOf, textOf, warningsOf } from "./sites";
 
 const SETTINGS = "/etc/pulumi-mesos/exporter.json";
 const CONFIG = "/etc/prometheus/prometheus.yml";
@@ -132,7 +132,7 @@ test("there is no alert for a drained host", () => {
 
 test("a virtual machine accepts connections from the Prometheus hosts only", () => {
     const site = changed({
-        openstack: openstackSection(),
+        ...cloudSections(),
         monitoring: { hosts: ["bm3"] },
     });
     site["hosts"] = {

@@ -1,10 +1,10 @@
-import { changed, faultsOf, openstackSection, planOf, warningsOf, type Tree } from "./sites";
+import { changed, faultsOf, cloudSections, planOf, warningsOf, type Tree } from "./sites";
 
 const vm = { kind: "openstack", flavor: "f", address: "10.0.0.[11-13]", zone: ["a", "b", "c"] };
 
 function site(changes: Record<string, unknown> = {}): Tree {
     return changed({
-        openstack: openstackSection(),
+        ...cloudSections(),
         "hosts vm[1-3]": { ...vm },
         "pools virtual": { hosts: ["vm[1-3]"], resources: { cpus: 1, memMiB: 512, diskMiB: 1024 } },
         ...changes,
@@ -106,7 +106,7 @@ test.each<[what: string, changes: Record<string, unknown>, code: string, path: s
         "CLOUD_TWICE",
         "openstack.projects.p.authUrl",
     ],
-    ["nobody who may use SSH", { "openstack security admins": [] }, "ADMINS_MISSING", "openstack.security.admins"],
+    ["nobody who may use SSH", { "firewall admins": [] }, "ADMINS_MISSING", "firewall.admins"],
     [
         "a server group for no pool",
         { "openstack serverGroups": { virtuel: "affinity" } },
@@ -151,7 +151,7 @@ test.each<[what: string, changes: Record<string, unknown>, code: string, path: s
 
 test("reports all errors at once", () => {
     const codes = faultsOf(
-        site({ "hosts vm[1-3] image": "j", "openstack security admins": [], "openstack failureDomains a zone": "x:y" }),
+        site({ "hosts vm[1-3] image": "j", "firewall admins": [], "openstack failureDomains a zone": "x:y" }),
     ).map(({ code }) => code);
     expect(codes).toEqual(expect.arrayContaining(["IMAGE_UNKNOWN", "ADMINS_MISSING", "ZONE_HOST"]));
 });
@@ -251,7 +251,7 @@ describe("security groups", () => {
                 metronome: { members: ["up1"] },
                 loadBalancer: { hosts: ["up2"], servicePorts: ["10000-10100"] },
                 discovery: { hosts: ["up2"] },
-                "openstack security": { admins: ["10.9.0.0/16"], clients: ["10.8.0.0/16"] },
+                firewall: { admins: ["10.9.0.0/16"], clients: ["10.8.0.0/16"] },
             }),
         );
         const machines = plan.openstack?.instances ?? [];

@@ -4,7 +4,7 @@ import type { HostSpec } from "../../../site";
 import { expandHome, parseStack } from "../../../site/load";
 import { drawSite } from "../../../site/picture";
 import { environmentFile, mesosDuration } from "../../../site/plan/files";
-import { changed, openstackSection, planOf, smallSite, textOf, type Tree } from "./sites";
+import { changed, cloudSections, planOf, smallSite, textOf, type Tree } from "./sites";
 
 const masterEnv = (changes: Record<string, unknown>) =>
     textOf(planOf(changed(changes)).masters.members, "/etc/mesos/master.env");
@@ -248,7 +248,7 @@ test("only machines that run a service are created", () => {
     const vm = { kind: "openstack", flavor: "f", zone: "a" };
     const plan = planOf(
         changed({
-            openstack: openstackSection(),
+            ...cloudSections(),
             "hosts vm[1-2]": { ...vm, address: "10.1.0.[1-2]" },
             "pools work hosts": ["bm[4-6]", "vm1"],
         }),

@@ -1,4 +1,4 @@
-import { changed, openstackSection, warningsOf } from "./sites";
+import { changed, cloudSections, warningsOf } from "./sites";
 
 const vm = { kind: "openstack", flavor: "f", zone: "a" };
 
@@ -6,7 +6,7 @@ const site = (changes: Record<string, unknown>) =>
     changed(
         changes,
         changed({
-            openstack: openstackSection(),
+            ...cloudSections(),
             "openstack networks n": { cidr: "10.62.0.0/24", router: { external: "public" } },
             "hosts gate": { ...vm, address: "10.62.0.5", floatingIp: { pool: "public" } },
             "hosts work": { ...vm, address: "10.62.0.21", ssh: { bastion: "gate" } },

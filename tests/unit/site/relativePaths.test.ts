@@ -15,7 +15,7 @@ import { listServices } from "../../../site/plan/services";
 import { locateStack, planStackFile } from "../../../stack/location";
 import { hostTest } from "../../support/hostTest";
 import { fieldsOf } from "../../support/schemaValues";
-import { changed, faultsOf, openstackSection, type Tree } from "./sites";
+import { changed, faultsOf, cloudSections, type Tree } from "./sites";
 
 const project = mkdtempSync(join(tmpdir(), "paths-"));
 jest.mock("@pulumi/pulumi", () => ({ getRootDirectory: () => project }));
@@ -208,7 +208,8 @@ test("the inputs of a validation are on its host, and must be absolute", () => {
 
 test("publicKeyFile is read from the project", () => {
     const { openstack } = plan({
-        openstack: { ...openstackSection(), keyPairs: { k: { publicKeyFile: "sub/key.pub" } } },
+        ...cloudSections(),
+        "openstack keyPairs": { k: { publicKeyFile: "sub/key.pub" } },
         [`${HOST} kind`]: "openstack",
         [`${HOST} flavor`]: "large",
     }).plan;

@@ -1,5 +1,5 @@
 import type { ExporterFile } from "../../../programs/exporter/settings";
-import { changed, faultsOf, openstackSection, planOf, textOf, type Tree, warningsOf } from "./sites";
+import { changed, faultsOf, cloudSections, planOf, textOf, type Tree, warningsOf } from "./sites";
 
 const SETTINGS = "/etc/pulumi-mesos/mesos-relay-spark.json";
 
@@ -23,7 +23,7 @@ test("it follows the masters' TLS, and restarts for a new authority", () => {
 
 test("security groups open the scheduler's ports", () => {
     const machine = { kind: "openstack", project: "p", flavor: "f", image: "i", zone: "a", address: "10.0.0.9" };
-    const cloud = { openstack: openstackSection(), "hosts login": machine };
+    const cloud = { ...cloudSections(), "hosts login": machine };
     const plan = (schedulerPorts: string[]) =>
         JSON.stringify(planOf(site({ hosts: ["login"], schedulerPorts }, cloud)).openstack);
     expect(plan(["7080-7116"])).toMatch(/7080\D+7116/);

@@ -44,7 +44,7 @@ type Sample = typeof sites extends fc.Arbitrary<infer Value> ? Value : never;
 
 function planSample(
     { places, numbers, assigned, quorum, others, ports, admins, clients, webClients }: Sample,
-    security: object,
+    { addressGroups, ...networks }: Record<string, unknown>,
 ) {
     const addresses = Object.fromEntries(
         HOSTS.map((name, at) => [name, `10.0.${Number(places[at] === "metal")}.${numbers[at]}`]),
@@ -71,8 +71,9 @@ function planSample(
             failureDomains: { az1: {} },
             images: { base: { id: ID } },
             keyPairs: { admin: {} },
-            security: { admins: ["10.9.1.1/32", ...admins], clients, webClients, ...security },
+            security: { addressGroups },
         },
+        firewall: { admins: ["10.9.1.1/32", ...admins], clients, webClients, ...networks },
         hosts: {
             ...Object.fromEntries(hosts),
             gate: { kind: "openstack", flavor: "f", project: "one", address: "10.0.0.21" },
@@ -164,16 +165,18 @@ test("hostNetworks adds only these networks, and not to SSH, the quorum, agents,
 
 describe("the model site", () => {
     interface Model {
-        openstack: { security: object };
+        openstack: { security?: object };
+        firewall: object;
         hosts: Record<string, object>;
         pools: { metal: { hosts: string[] } };
     }
     const text = JSON.stringify(loadStack(join(__dirname, "..", "..", "..", "Pulumi.prod.yaml")).config);
     const withAddressGroups = { hostNetworks: undefined, addressGroups: true };
 
-    function planModel(security: object, newHosts: Model["hosts"] = {}) {
+    function planModel({ addressGroups, ...networks }: Record<string, unknown>, newHosts: Model["hosts"] = {}) {
         const model = JSON.parse(text) as Model;
-        Object.assign(model.openstack.security, security);
+        model.openstack.security = { addressGroups };
+        Object.assign(model.firewall, networks);
         Object.assign(model.hosts, newHosts);
         model.pools.metal.hosts.push(...Object.keys(newHosts));
         return plan(model);

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type HostSetupPlan, planSite, planSiteWork, type Issue } from "../../../site";
 import { describePlan } from "../../../site/summary";
-import { changed, faultsOf, openstackSection, planOf, smallSite, type Tree, warningsOf } from "./sites";
+import { changed, faultsOf, cloudSections, planOf, smallSite, type Tree, warningsOf } from "./sites";
 
 let root: string;
 beforeAll(() => {
@@ -144,7 +144,7 @@ test("a secret in plain text is a warning that does not repeat it", () => {
 
 test("a registered host can have setup steps alone; a virtual machine without services is not created", () => {
     const site = changed({
-        openstack: openstackSection(),
+        ...cloudSections(),
         "hosts gate": { kind: "bareMetal", address: "10.0.0.9", setup: [step("firewall")] },
         "hosts vm": { kind: "openstack", address: "10.0.0.10", zone: "a", flavor: "f", setup: [step("firewall")] },
     });

@@ -28,9 +28,11 @@ export function openstackSection(): Tree {
         failureDomains: { a: { volumeZone: "va" }, b: { volumeZone: "vb" }, c: { volumeZone: "vc" } },
         images: { i: { id: "6f1a52f0-3ad4-4b4e-9b60-0f4f6c4f8f11" } },
         keyPairs: { k: {} },
-        security: { admins: ["10.9.0.0/16"] },
     };
 }
+
+/** The sections that every site with virtual machines needs. */
+export const cloudSections = (): Tree => ({ openstack: openstackSection(), firewall: { admins: ["10.9.0.0/16"] } });
 
 /** Sets or (with undefined) removes the value at a path, its keys joined by spaces: names may hold dots. */
 export function changed(changes: Readonly<Record<string, unknown>>, site: Tree = smallSite()): Tree {

@@ -8,7 +8,7 @@ import { findReplacedMachines } from "../../../site/change/volumes/machines";
 import { findVolumeRisks } from "../../../site/change/volumes/risks";
 import { listServices } from "../../../site/plan/services";
 import { appWithVolume, resourcesWithVolume, volumeResource } from "../../fakes/volumes";
-import { changed, openstackSection, planOf, type Tree } from "./sites";
+import { changed, cloudSections, planOf, type Tree } from "./sites";
 
 const planWith = (changes: Tree) =>
     planOf(
@@ -135,7 +135,7 @@ test.each<[Tree, RegExp]>([
 
 describe("a virtual machine", () => {
     const cloud = {
-        openstack: openstackSection(),
+        ...cloudSections(),
         "hosts db1": { kind: "openstack", address: "10.0.0.9", zone: "a", flavor: "small" },
     };
 

@@ -1,4 +1,4 @@
-/** What the networks of `openstack.security` reach in the model site. */
+/** What the networks of `firewall` reach in the model site. */
 import { join } from "node:path";
 import { loadStack } from "../../../site/load";
 import { isWithin } from "../../../site/plan/addresses";
@@ -18,7 +18,7 @@ function listReachedPorts(site: Tree, network: string): number[] {
     return [...new Set(ports)].sort((a, b) => a - b);
 }
 
-describe.each([{}, { "openstack security hostNetworks": undefined }, { "openstack security addressGroups": true }])(
+describe.each([{}, { "firewall hostNetworks": undefined }, { "openstack security addressGroups": true }])(
     "with %p",
     (form) => {
         const pages = [80, 443, 4051, 8405, 8731, 8732, 9096, 9099, 9180];
@@ -44,9 +44,22 @@ describe.each([{}, { "openstack security hostNetworks": undefined }, { "openstac
     },
 );
 
-test("the firewall of Metronome's hosts adds only the administrators to the declared networks", () => {
-    const rules = JSON.stringify(planOf(model()).firewalls);
+test("the machines with security groups have rules of their own only for Metronome, which admit no client", () => {
+    const plan = planOf(model());
+    const machines = plan.firewalls?.filter(({ host }) => plan.instances.some((instance) => instance.host === host));
+    const rules = JSON.stringify(machines);
+    expect(machines?.map(({ host }) => host)).toEqual(["alibuild03", "alimesos01", "alimesos02"]);
     expect([ADMINS, GATEWAYS, PHYSICISTS].filter((network) => rules.includes(network))).toEqual([ADMINS]);
+});
+
+test.each<[Tree, number[]]>([
+    [{}, []],
+    [{ "firewall publicApps": true }, [80, 443]],
+    [{ "firewall webClients": undefined }, [80, 443]],
+    [{ "firewall webClients": [], "openstack security addressGroups": true }, [80, 443]],
+    [{ "firewall webClients": [], "firewall publicApps": false }, []],
+])("with %j, strangers reach %j", (changes, ports) => {
+    expect(listReachedPorts(model(changes), "192.0.2.0/24")).toEqual(ports);
 });
 
 test("the page of DDS is open to web clients if its port takes no submissions", () => {
@@ -56,7 +69,7 @@ test("the page of DDS is open to web clients if its port takes no submissions", 
 });
 
 test.each([[undefined], [[]]])("webClients: %j adds no address group to a deployed site", (webClients) => {
-    const site = model({ "openstack security addressGroups": true, "openstack security webClients": webClients });
+    const site = model({ "openstack security addressGroups": true, "firewall webClients": webClients });
     expect(JSON.stringify(planOf(site).openstack)).not.toContain("web-addresses");
 });
 
@@ -64,21 +77,23 @@ test.each<[Tree, string[]]>([
     [{}, []],
     [{ "metronome access restricted": false }, ["CLIENTS_RUN_JOBS clients"]],
     [
-        { metronome: { members: ["alimetal01"], access: { restricted: false } }, "openstack security clients": [] },
+        {
+            metronome: { members: ["alimetal01"], access: { restricted: false } },
+            "firewall clients": [],
+            "firewall bareMetal": "open",
+        },
         ["CLIENTS_RUN_JOBS webClients"],
     ],
-    [{ "openstack security webClients": undefined }, ["CLIENTS_BEYOND_WEB clients"]],
-    [{ "openstack security webClients": [] }, []],
-    [{ "openstack security webClients": ["0.0.0.0/0"] }, ["OPEN_TO_ALL webClients[0]"]],
-    [{ "openstack security clients": [PHYSICISTS] }, ["CLIENTS_BEYOND_WEB webClients[0]"]],
-    [{ "openstack security manage": false }, ["GROUPS_UNMANAGED webClients"]],
+    [{ "firewall webClients": undefined }, ["CLIENTS_BEYOND_WEB clients"]],
+    [{ "firewall webClients": [] }, []],
+    [{ "firewall webClients": ["0.0.0.0/0"] }, ["OPEN_TO_ALL webClients[0]"]],
+    [{ "firewall clients": [PHYSICISTS] }, ["CLIENTS_BEYOND_WEB webClients[0]"]],
+    [{ "openstack security manage": false, "firewall bareMetal": "open" }, ["GROUPS_UNMANAGED webClients"]],
 ])("%p gives the warnings %j", (changes, expected) => {
     const warnings = warningsOf(model(changes)).filter(({ path }) => /clients/i.test(path));
-    expect(warnings.map(({ code, path }) => `${code} ${path.replace("openstack.security.", "")}`)).toEqual(expected);
+    expect(warnings.map(({ code, path }) => `${code} ${path.replace("firewall.", "")}`)).toEqual(expected);
 });
 
 test.each(["campus", "10.0.0.1/8"])("the web client %s is refused", (network) => {
-    expect(faultsOf(model({ "openstack security webClients": [network] }))).toMatchObject([
-        { path: "openstack.security.webClients[0]" },
-    ]);
+    expect(faultsOf(model({ "firewall webClients": [network] }))).toMatchObject([{ path: "firewall.webClients[0]" }]);
 });

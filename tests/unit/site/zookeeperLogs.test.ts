@@ -1,7 +1,7 @@
 /** `zookeeper.dataLogDir`. */
 import { checkMoves } from "../../../site/change/placeChange";
 import { listServices } from "../../../site/plan/services";
-import { changed, faultsOf, openstackSection, planOf } from "./sites";
+import { changed, faultsOf, cloudSections, planOf } from "./sites";
 
 const directories = ["/a", "/b", "/c", "/d"];
 
@@ -34,7 +34,7 @@ test.each(["/", "/var/log/", "/var/lib/zookeeper/version-2", "/data/log"])(
         const check = (dataLogDir: unknown) =>
             faultsOf(
                 changed({
-                    openstack: openstackSection(),
+                    ...cloudSections(),
                     "hosts vm": { kind: "openstack", flavor: "m", zone: "a", dataVolume: { sizeGiB: 1 } },
                     zookeeper: { members: { vm: 1 }, dataLogDir },
                 }),

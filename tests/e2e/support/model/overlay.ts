@@ -68,9 +68,10 @@ function replaceHosts(site: Site, hasOwnKernel: boolean): void {
     );
     site.zookeeper.members = { [MODEL_HOSTS.alimesos]: 1 };
     site["ssh"] = baseSite()["ssh"];
-    const { security } = site["openstack"] as { security: { admins: string[] } };
-    // The cloud's administrators may reach Metronome.
-    Object.assign(site["metronome"] as object, { access: { networks: security.admins } });
+    const firewall = site["firewall"] as { clients: string[] };
+    firewall.clients.push(`${GATEWAY}/32`);
+    // The lab's network also has the hosts outside the site, and User-mode Linux lacks the tables of nftables.
+    Object.assign(firewall, { hostNetworks: undefined, bareMetal: hasOwnKernel ? "open" : undefined });
     delete site["openstack"];
     const { build, relval, metal, shared } = site.pools;
     if (!build || !relval || !metal || !shared) throw new Error("the overlay does not know the model's pools");

@@ -21,7 +21,7 @@ import { FakeCloud } from "../../../fakes/restore/cloud";
 import { type Fault, FAULTS, FaultyNetwork } from "../../../fakes/restore/network";
 import { AGENTS, FakeHost, FakeSite, MARATHONS, SERVERS } from "../../../fakes/restore/site";
 import { FakeStack } from "../../../fakes/restore/stack";
-import { openstackSection } from "../../site/sites";
+import { cloudSections, openstackSection } from "../../site/sites";
 import { countRuns } from "../../../support/searches";
 
 type Plans = typeof import("../rescue/rememberedPlans");
@@ -81,7 +81,10 @@ const factsOf = (part: Part) =>
 function declareSite({ net, cloud }: (typeof PLACES)[Place]): RescueSite {
     const machine = cloud === undefined ? { kind: "bareMetal" } : { kind: "openstack", flavor: "f" };
     const site = {
-        openstack: cloud && { ...openstackSection(), projects: { p: { cloud } } },
+        ...(cloud !== undefined && {
+            ...cloudSections(),
+            openstack: { ...openstackSection(), projects: { p: { cloud } } },
+        }),
         cluster: "test",
         ssh: { user: "root" },
         distribution: { kind: "apt", package: "mesos" },

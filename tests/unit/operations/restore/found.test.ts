@@ -8,7 +8,7 @@ import { findLostParts, findLostResources } from "../../../../operations/restore
 import { findMembers } from "../../../../operations/rescue/site";
 import { planSite } from "../../../../site";
 import { connectOpenStack, createProject } from "../../../fakes/openstack";
-import { changed, openstackSection } from "../../site/sites";
+import { changed, cloudSections } from "../../site/sites";
 
 const answer =
     <T>(value: T) =>
@@ -109,7 +109,7 @@ describe("an image whose name now refers to another image", () => {
 function planned() {
     const result = planSite(
         changed({
-            openstack: openstackSection(),
+            ...cloudSections(),
             "hosts os[1-3]": {
                 kind: "openstack",
                 flavor: "f",

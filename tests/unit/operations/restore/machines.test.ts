@@ -6,13 +6,13 @@ import { addMachineConnections, findMembers, type RescueSite } from "../../../..
 import { planSite } from "../../../../site";
 import { listServices } from "../../../../site/plan/services";
 import type { StateResource } from "../../../../stack/pulumiStack";
-import { changed, openstackSection } from "../../site/sites";
+import { changed, cloudSections } from "../../site/sites";
 
 const vm = { kind: "openstack", flavor: "f", zone: "a" };
 const KEYS = ["ssh-ed25519 AAAA"];
 
 function siteOf(more: Record<string, unknown>): RescueSite {
-    const planned = planSite(changed({ openstack: openstackSection(), ...more }));
+    const planned = planSite(changed({ ...cloudSections(), ...more }));
     if ("issues" in planned) throw new Error(JSON.stringify(planned.issues));
     const { site, plan } = planned;
     return { stack: "s", folder: ".", file: "f", site, plan, members: findMembers(site, plan) };

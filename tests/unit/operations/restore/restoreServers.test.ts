@@ -210,7 +210,7 @@ const ALL_STEPS = [
     STOP_MASTERS,
     "replace registry of monday on m1 + replace registry of monday on m2",
     "refresh",
-    "repair zookeeper-z1 data-backup-a2",
+    "repair zookeeper-z1 firewall-m1 data-backup-a2",
     "reclaim paths",
     "forget masters + restore directories",
     "repair master-m1",
@@ -241,7 +241,7 @@ test.each([undefined, "east"])(
 
 test.each<[string, Course, string[]]>([
     ["runs", {}, ["refresh"]],
-    ["runs, and may lack restic", { hasExtras: true }, ["refresh", "repair data-backup-a2"]],
+    ["runs, and may lack restic", { hasExtras: true }, ["refresh", "repair firewall-m1 data-backup-a2"]],
     ["has a stopped ZooKeeper", { zookeeper: stopped }, ["refresh", "repair zookeeper-z1", "reclaim paths"]],
     [
         "has stopped masters",

@@ -42,10 +42,11 @@ test("two campaigns share neither a password nor a user, with each other or with
 test("the first campaign and further ones restart no master, agent or framework", () => {
     const none = deploy(siteWith({ "workloads productions": {}, "workloads validations": {} }));
     const { plan } = deploy(siteWith(), none.state);
-    const after = listServices(plan).filter(({ service }) => service.kind !== "campaign");
-    const restarts = listServices(none.plan).flatMap((spec, index) =>
-        planRestarts(asInputs(spec), asInputs(after[index] as HostSpec)),
-    );
+    const isServer = ({ service }: HostSpec): boolean => service.kind !== "campaign" && service.kind !== "firewall";
+    const after = listServices(plan).filter(isServer);
+    const restarts = listServices(none.plan)
+        .filter(isServer)
+        .flatMap((spec, index) => planRestarts(asInputs(spec), asInputs(after[index] as HostSpec)));
     expect(restarts).toEqual([]);
 });
 

@@ -5,7 +5,7 @@ import { parseStack } from "../../../../site/load";
 import { workFaults } from "../../../../workloads/campaigns/program/faults";
 import { campaignSchema, projectOf } from "../../../../workloads/campaigns/program/settings";
 import { readConfig } from "../../../../workloads/workQueue/program/settings";
-import { changed, faultsOf, openstackSection, planOf, textOf, type Tree, warningsOf } from "../../site/sites";
+import { changed, faultsOf, cloudSections, planOf, textOf, type Tree, warningsOf } from "../../site/sites";
 
 const example = (): Tree =>
     structuredClone(
@@ -203,7 +203,7 @@ test("security groups open pages for everybody, and managers for workers", () =>
     const { openstack } = planOf(
         changed(
             {
-                openstack: openstackSection(),
+                ...cloudSections(),
                 "hosts vm1": vm,
                 [`${queue} catalog hosts`]: ["vm1"],
                 [`${queue} members`]: ["vm1"],
@@ -283,9 +283,7 @@ describe("the port after the catalog's", () => {
 
     test("is opened in the security group, for TCP only", () => {
         const machines = { kind: "openstack", address: "10.0.0.[1-3]", zone: ["a", "b", "c"], flavor: "m" };
-        const { openstack } = planOf(
-            changed({ openstack: openstackSection(), "hosts mesos[1-3]": machines }, example()),
-        );
+        const { openstack } = planOf(changed({ ...cloudSections(), "hosts mesos[1-3]": machines }, example()));
         const rules = openstack?.securityGroups.find(({ name }) => name === "physics-workloads")?.rules ?? [];
         const opened = new Set(rules.map(({ protocol, ports }) => `${protocol} ${ports.join("-")}`));
         expect([...opened].filter((rule) => /909[78]/.test(rule))).toEqual([

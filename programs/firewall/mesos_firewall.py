@@ -1,0 +1,125 @@
+"""Loads a site's rules into nftables, in one transaction with what only the host can add to their sets:
+
+- the addresses of DNS names, and the ids of users, which the rules name in comments: `# look up NAME`. nft would
+  refuse all rules because of one name that is unknown or has two addresses;
+- for a day, the hosts that have left a set with timeouts. Pulumi changes the rules first, and drains and removes a
+  host last.
+
+Usage: mesos_firewall.py RULES RECORD
+"""
+
+import ipaddress
+import json
+import os
+import pwd
+import re
+import socket
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any, Dict, List, Optional, Set
+
+FORMER_HOST_SEC = 24 * 3600
+MAX_LOOKUPS = 32
+
+# By address: when its admission ends, in seconds since 1970; None for a present member.
+Members = Dict[str, Optional[int]]
+
+
+def resolve(name: str) -> List[str]:
+    try:
+        return sorted({str(found[4][0]).split("%")[0] for found in socket.getaddrinfo(name, None)})
+    except OSError as error:
+        print(f"{name} cannot be resolved: {error}", file=sys.stderr)
+        return []
+
+
+def resolve_all(names: Set[str], known: Dict[str, List[str]]) -> Dict[str, List[str]]:
+    """A name keeps its last addresses while DNS fails."""
+    with ThreadPoolExecutor(MAX_LOOKUPS) as pool:
+        return {name: found or known.get(name, []) for name, found in zip(names, pool.map(resolve, names))}
+
+
+def find_user(name: str) -> Optional[int]:
+    try:
+        return pwd.getpwnam(name).pw_uid
+    except KeyError:
+        return None
+
+
+def list_names(body: str) -> List[str]:
+    return re.findall(r"# look up (\S+)", body)
+
+
+def list_declared(body: str) -> Set[str]:
+    networks = re.findall(r"^ +([\d./]+),$", body, re.M)
+    return {str(address) for network in networks for address in ipaddress.ip_network(network)}
+
+
+def update_members(present: Set[str], before: Members, now: int) -> Members:
+    ends = {address: now + FORMER_HOST_SEC if end is None else end for address, end in before.items()}
+    members: Members = {address: end for address, end in ends.items() if end > now}
+    members.update(dict.fromkeys(present))
+    return members
+
+
+def list_additions(rules: str, record: Dict[str, Any], now: int) -> Dict[str, List[str]]:
+    """The further elements of each set. Brings the record up to date."""
+    sets = dict(re.findall(r"^    set (\w+) \{$(.*?)^    \}$", rules, re.M | re.S))
+    users = {find_user(name) for name in list_names(sets.pop("users", ""))} - {None}
+    additions = {"users": [str(uid) for uid in users]}
+    record["names"] = resolve_all(
+        {name for body in sets.values() for name in list_names(body)}, record.get("names", {})
+    )
+    before, record["sets"] = record.get("sets", {}), {}
+    for name, body in sets.items():
+        found = {address for host in list_names(body) for address in record["names"][host]}
+        elements = {address: address for address in found}
+        if "flags timeout" in sets.get(f"{name}_found", ""):
+            members = record["sets"][name] = update_members(list_declared(body) | found, before.get(name, {}), now)
+            elements.update({address: f"{address} timeout {end - now}s" for address, end in members.items() if end})
+        for address, element in elements.items():
+            target = f"{name}_found6" if ":" in address else f"{name}_found"
+            if target in sets:
+                additions.setdefault(target, []).append(element)
+    return additions
+
+
+def read_record(path: str) -> Dict[str, Any]:
+    try:
+        with open(path, encoding="utf-8") as file:
+            return dict(json.load(file))
+    except (OSError, ValueError):
+        return {}
+
+
+def write_record(path: str, record: Dict[str, Any]) -> None:
+    """A full disk must not keep the host's services from starting."""
+    try:
+        os.makedirs(os.path.dirname(path), exist_ok=True)
+        with open(f"{path}.new", "w", encoding="utf-8") as file:
+            json.dump(record, file)
+        os.replace(f"{path}.new", path)
+    except OSError as error:
+        print(f"{path} cannot be written: {error}", file=sys.stderr)
+
+
+def main(rules_file: str, record_file: str) -> None:
+    with open(rules_file, encoding="utf-8") as file:
+        rules = file.read()
+    record = read_record(record_file)
+    table = re.findall(r"^table (.+) \{$", rules, re.M)[0]
+    for name, elements in list_additions(rules, record, int(time.time())).items():
+        if elements:
+            rules += f"add element {table} {name} {{ {', '.join(elements)} }}\n"
+    if subprocess.run(["/usr/sbin/nft", "-f", "-"], input=rules.encode(), check=False).returncode != 0:
+        sys.exit(
+            "nftables refuses the rules. If this kernel lacks it, set `firewall.bareMetal: open`, "
+            "and for Metronome `metronome.access.restricted: false`"
+        )
+    write_record(record_file, record)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
