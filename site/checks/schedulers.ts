@@ -57,7 +57,7 @@ const refusedOfMarathon = {
 function listSettings(kind: Kind, site: SiteConfig): string[] {
     const { marathon, metronome } = site;
     const place = { site, address: "", servers: [] };
-    return [undefined, { certificate: "", keySecret: "x" }].flatMap((tls) => {
+    return [undefined, { issuer: "given" as const, certificate: "", keySecret: "x" }].flatMap((tls) => {
         if (kind === "metronome")
             return metronome === undefined
                 ? []
