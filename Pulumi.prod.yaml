@@ -11,6 +11,17 @@ config:
   pulumi-mesos:forge-token: CHANGE-ME
   pulumi-mesos:backup-s3-access-key: CHANGE-ME
   pulumi-mesos:backup-s3-secret-key: CHANGE-ME
+  # Each other host with data has a key of its own, so that it cannot delete the rest.
+  pulumi-mesos:backup-s3-access-key-alibuild03: CHANGE-ME
+  pulumi-mesos:backup-s3-secret-key-alibuild03: CHANGE-ME
+  pulumi-mesos:backup-s3-access-key-alimetal01: CHANGE-ME
+  pulumi-mesos:backup-s3-secret-key-alimetal01: CHANGE-ME
+  pulumi-mesos:backup-s3-access-key-alimetal02: CHANGE-ME
+  pulumi-mesos:backup-s3-secret-key-alimetal02: CHANGE-ME
+  pulumi-mesos:backup-s3-access-key-alirelval01: CHANGE-ME
+  pulumi-mesos:backup-s3-secret-key-alirelval01: CHANGE-ME
+  pulumi-mesos:backup-s3-access-key-alirelval02: CHANGE-ME
+  pulumi-mesos:backup-s3-secret-key-alirelval02: CHANGE-ME
   pulumi-mesos:login-client-secret: CHANGE-ME
   pulumi-mesos:robot-certificate: CHANGE-ME
   pulumi-mesos:robot-key: CHANGE-ME
@@ -175,13 +186,6 @@ config:
       recipients: [age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq] # from age-keygen
       s3: {endpoint: "https://s3.example.org"}
       to: s3://alice-backups/mesos
-      programs: true # also Mesos, Marathon and Metronome, whose downloads may disappear
-      timer: {to: "s3://alice-backups/mesos"}
-      data:
-        builds: {workload: builds}
-        notebooks: {workload: analysis}
-        validations: {workload: validations}
-        productions: {workload: productions}
     workloads:
       # ---- Builds: every night, for each tag, and for each pull request; good ones go to CVMFS and into RPMs
       builds:

@@ -3,6 +3,7 @@
 config:
   pulumi-mesos:site:
     cluster: lab
+    backup: false # the tutorial adds one
     ssh:
       user: root
       privateKeyFile: /var/lib/pulumi-mesos/lab/id_ed25519

@@ -21,6 +21,7 @@ import { ownAddressFinder } from "./host/ownAddress";
 import { InstallationSimulator } from "./host/simulation";
 import { createPluginLock, lockChanges } from "./lock/lockedTypes";
 import { authorizedKeysType } from "./resources/authorizedKeys";
+import { backupAccessType } from "./resources/backupAccess";
 import { certificateType } from "./resources/certificate";
 import { certificateAuthorityType } from "./resources/certificateAuthority";
 import { cloudProjectType } from "./resources/cloudProject";
@@ -66,6 +67,7 @@ async function startPlugin(): Promise<void> {
             {
                 HostConfig: hostConfigType(dependencies, readServiceStatus),
                 AuthorizedKeys: authorizedKeysType(sessionSsh),
+                BackupAccess: backupAccessType(),
                 Certificate: certificateType(ownAddressFinder(sessionSsh)),
                 CertificateAuthority: certificateAuthorityType(),
                 GeneratedSecret: generatedSecretType(sessionSsh),

@@ -1,5 +1,6 @@
 /** Public interface of `site/`: from the configuration in a stack file to a plan, or to all errors in it. */
 import type { Issue } from "../common/issue";
+import { asObject } from "../common/json";
 import { checkChosenPorts } from "./checks/ports";
 import { mergeRepeated } from "./checks/report";
 import { checkStockQuotas } from "./checks/stockQuotas";
@@ -17,7 +18,7 @@ import { type HostSetupPlan, planSetup } from "./plan/setup";
 import { makePlan } from "./plan/site";
 import { readSiteFiles } from "./plan/siteFiles";
 import type { SitePlan } from "./plan/types";
-import { planWork, type WorkPlan, type WorkSources } from "./plan/work";
+import { findAppData, planWork, type WorkPlan, type WorkSources } from "./plan/work";
 import type { SiteConfig } from "./schema";
 import { findChangedDefaults, listKeptValues } from "./upgrade";
 import { describeChange, isHarmful } from "./upgrade/changedDefault";
@@ -41,18 +42,30 @@ export type PlanResult =
       }
     | { readonly issues: readonly Issue[] };
 
+export interface WorkFolder extends Pick<WorkSources, "config"> {
+    /** The folder to which the paths of apps and jobs refer. */
+    readonly root: string;
+}
+
+function readAppData({ site, plan }: { site: SiteConfig; plan: SitePlan }, { root, config }: WorkFolder) {
+    const files = (["apps", "jobs"] as const).flatMap((kind) => readFolders(root, site[kind], kind).files);
+    return findAppData(site, plan, files, config);
+}
+
 /**
  * Validates the value of `pulumi-mesos:site` and plans the site.
  * @param config as in the stack file, but with `~` in paths already expanded
  * @param readResources the state of the stack; by default, nothing is deployed
  * @param root the folder to which the paths of files for hosts refer; by default, the plan leaves these files out
  * @param addresses those that OpenStack has assigned in this run; by default, those of the state
+ * @param work where its apps and jobs are; by default, the plan saves only those of their data that `backup.data` names
  */
 export function planSite(
     config: unknown,
     readResources: ReadResources = () => [],
     root?: string,
     addresses?: Place["addresses"],
+    work?: WorkFolder,
 ): PlanResult {
     const { site, hosts, issues, warnings } = validateSite(config);
     if (site === undefined) return { issues };
@@ -73,10 +86,16 @@ export function planSite(
     for (const { checkDeployed } of workloads.list())
         allWarnings.push(...(checkDeployed?.(chosen, resources ?? []) ?? []));
     const place = chosen.openstack && readPlace(resources ?? []);
-    const planned =
-        place === undefined
-            ? { plan: makePlan(chosen, hosts, allWarnings, read?.files), site: chosen }
-            : placeSite(chosen, { ...place, addresses: addresses ?? place.addresses }, allWarnings, read?.files);
+    const planWith = (appData?: SiteConfig["appData"]) => {
+        const whole = { ...chosen, appData, declinesBackup: asObject(config)["backup"] === false };
+        return place === undefined
+            ? { plan: makePlan(whole, hosts, allWarnings, read?.files), site: whole }
+            : placeSite(whole, { ...place, addresses: addresses ?? place.addresses }, allWarnings, read?.files);
+    };
+    // Only a plan tells on which agents an app may run.
+    const draft = planWith();
+    const appData = work === undefined || chosen.backup?.timer === undefined ? [] : readAppData(draft, work);
+    const planned = appData.length === 0 ? draft : planWith(appData);
     const plan = addRepositories(planned.plan, chosen, hosts, () => resources, choices);
     return { site: planned.site, plan, choices: resources && choices.toRecord() };
 }

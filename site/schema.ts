@@ -1,7 +1,7 @@
 /** Schema of the stack file's key `pulumi-mesos:site`. Editors use it as schema/site.schema.json. */
 import * as z from "zod";
 import { autoscalerSchema } from "./schema/autoscale";
-import { backupSchema, rehearsalSchema } from "./schema/backup";
+import { backupSchema, type DataConfig, rehearsalSchema } from "./schema/backup";
 import { certificatesSchema } from "./schema/certificates";
 import { discoverySchema, loadBalancerSchema } from "./schema/discovery";
 import { distributionSchema, pythonSchema, releaseArchive } from "./schema/distribution";
@@ -154,7 +154,7 @@ const fieldsAfterWorkloads = {
     weights: weightsSchema,
     reservations: reservationsSchema,
     maintenance: maintenanceSchema,
-    backup: backupSchema.optional(),
+    backup: backupSchema,
     rehearsal: rehearsalSchema.optional(),
     monitoring: monitoringSchema.optional(),
     frontPage: frontPageSchema.optional(),
@@ -193,6 +193,10 @@ export type SiteDeclaration = z.input<SiteSchema>;
 export type SiteConfig = z.output<SiteSchema> & {
     /** Not a field of the stack file. @default - nothing is deployed */
     readonly place?: Place;
+    /** Not a field of the stack file: what the apps and jobs in its folders keep on agents. @default - nothing, or they were not read */
+    readonly appData?: readonly DataConfig[];
+    /** Not a field of the stack file, which says `backup: false`. @default false */
+    readonly declinesBackup?: boolean;
     /** Not a field of the stack file: the ports that it leaves open, by the paths of their settings. @default - there are none */
     readonly chosenPorts?: Readonly<Record<string, number>> | undefined;
     /** Not a field of the stack file: the system users that it has given to pieces of work, by their names. @default - there are none */

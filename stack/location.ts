@@ -1,11 +1,14 @@
 /** A stack as the commands see it: its file and its outputs. */
+import { existsSync } from "node:fs";
+import { dirname } from "node:path";
+import { findPulumiProject } from "../clients/pulumiProject";
 import type { RecordedResource } from "../clients/pulumiState";
 import type { Origins } from "../components/site/inspector";
 import { formatIssues, planSite, type PlanResult, type SitePlan } from "../site";
 import { selectSiteResources, type SiteRecord } from "../site/deployed/record";
 import type { ReadResources } from "../site/deployed/state";
 import { mergeSiteFiles } from "../site/siteSources";
-import { expandHome, type LoadedStack, loadStack } from "../site/load";
+import { expandHome, type LoadedStack, loadStack, type StackValues } from "../site/load";
 import { outlineSite } from "../site/outline";
 import type { Host } from "../site/plan/hosts";
 import type { SiteConfig } from "../site/schema";
@@ -69,10 +72,14 @@ export function planStackFile(
     additions: Additions = {},
 ): { readonly stack: LoadedStack; readonly result: PlanResult } {
     const stack = loadStack(file);
+    const work = {
+        root: root ?? findPulumiProject(dirname(file))?.folder ?? dirname(file),
+        config: (name: string) => stack.values.config(name),
+    };
     const result: PlanResult =
         stack.issues.length > 0
             ? { issues: stack.issues }
-            : planSite(withAdditions(stack.config, additions), readResources, root);
+            : planSite(withAdditions(stack.config, additions), readResources, root, undefined, work);
     return { stack, result: "issues" in result ? { issues: stack.locate(result.issues, file) } : result };
 }
 
@@ -80,8 +87,14 @@ export function planLocation(location: StackLocation, readResources?: ReadResour
     const { file, folder, recorded } = location;
     if (recorded === undefined) return planStackFile(file, readResources, undefined, location).result;
     const { config, issues, locate } = mergeSiteFiles(recorded.config, folder);
+    let values: StackValues | undefined;
+    const readValue = (name: string) =>
+        existsSync(file) ? (values ??= loadStack(file).values).config(name) : undefined;
+    const work = { root: folder, config: readValue };
     const result =
-        issues.length > 0 ? { issues } : planSite(withAdditions(expandHome(config), location), readResources);
+        issues.length > 0
+            ? { issues }
+            : planSite(withAdditions(expandHome(config), location), readResources, undefined, undefined, work);
     return "issues" in result ? { issues: locate(result.issues) } : result;
 }
 

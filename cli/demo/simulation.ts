@@ -75,7 +75,13 @@ const recordedType: ResourceType = {
 
 export function createSimulatedTypes(): Readonly<Record<string, ResourceType>> {
     const connections = new Connections();
-    const recorded = ["WorkData", "ZooKeeperOwner", "ZooKeeperRoot", ...Object.keys(createServiceTypes(connections))];
+    const recorded = [
+        "BackupAccess",
+        "WorkData",
+        "ZooKeeperOwner",
+        "ZooKeeperRoot",
+        ...Object.keys(createServiceTypes(connections)),
+    ];
     const app = marathonDefinitionType("app", {
         // No request is sent to a server whose URL is unknown.
         connectMarathon: () => connections.connectMarathon({ urls: [UNKNOWN] }),

@@ -16,6 +16,7 @@ import { parsePublicKeys } from "../../site/plan/publicKeys";
 import { renderProject } from "../../stack/projectFile";
 import { exampleAnswers, type SiteAnswers } from "./answers";
 import { proposeAppStack } from "./appStack";
+import { checkLocation, DEFAULT_LOCATION, setUpBackups } from "./backups";
 import { chooseFromCloud } from "./cloudChoice";
 import { logIn } from "./cloudLogin";
 import { renderVirtualParts } from "./cloudStack";
@@ -81,6 +82,11 @@ async function askForSite(name: string, options: InitOptions, folder: string): P
     if (!hasVirtualMasters && ![1, 3, 5].includes(answers.masters.length))
         throw new UsageError(`--masters lists ${answers.masters.length} hosts: a quorum needs 1, 3 or 5`);
     return { ...answers, ...(await meetHosts(answers, options)) };
+}
+
+async function askForBackups({ backups }: InitOptions): Promise<string> {
+    const question = "Place for backups: ssh://USER@HOST/FOLDER outside the site, a folder here, or none";
+    return checkLocation(backups ?? (await ask(question, DEFAULT_LOCATION)));
 }
 
 /** @returns the path from the folder, or undefined when the file exists */
@@ -211,6 +217,8 @@ export async function initSite(name: string | undefined, options: InitOptions): 
     if (fromHosts === true && [name, options.masters, options.agents].includes(undefined))
         throw new UsageError("--from-hosts needs a name for the site, --masters and --agents");
     checkCloudOptions(name, options);
+    if (options.backups !== undefined && name === undefined)
+        throw new UsageError("--backups needs a name for the site");
     if (appsOf !== undefined && name === undefined) throw new UsageError("--apps-of needs a name for the new stack");
     if (appsOf === undefined && options.reader !== undefined) throw new UsageError("--reader needs --apps-of");
     const start = resolve(cwd ?? ".");
@@ -226,10 +234,11 @@ export async function initSite(name: string | undefined, options: InitOptions): 
             : await proposeAppStack(name, appsOf, folder, options.reader);
     const answers = name === undefined || team !== undefined ? undefined : await askForSite(name, given, folder);
     const stack = answers === undefined ? "" : await proposeStack(answers, options, folder);
+    const backups = answers && (await setUpBackups(answers.name, await askForBackups(options)));
     const written = [...writeSharedFiles(folder)];
     if (answers !== undefined) {
         written.push(`Pulumi.${answers.name}.yaml`);
-        writeFileSync(join(folder, `Pulumi.${answers.name}.yaml`), stack);
+        writeFileSync(join(folder, `Pulumi.${answers.name}.yaml`), stack + (backups?.section ?? ""));
     }
     if (team !== undefined) {
         const files = { [`Pulumi.${name}.yaml`]: team.text, [`${team.folder}/.gitkeep`]: "" };
@@ -242,7 +251,7 @@ export async function initSite(name: string | undefined, options: InitOptions): 
     if (ci !== undefined) process.stdout.write(explainPipelines(ci, folder));
     process.stdout.write(explainInstall(folder));
     process.stdout.write(explainSource(findPackageSource(PROJECT_DIR, folder), folder, ci !== undefined));
-    process.stdout.write(team?.advice ?? "");
+    process.stdout.write(team?.advice ?? backups?.advice ?? "");
     if (answers === undefined) return;
     explainNextSteps(answers);
     process.stdout.write(explainPlainPulumi(answers.name, project?.backend));

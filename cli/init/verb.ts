@@ -7,7 +7,7 @@ const declareInit = () =>
     new Verb("init", {
         summary: "create the files of a new site",
         description:
-            "Creates the stack file Pulumi.NAME.yaml, and the files that all sites in a folder share: Pulumi.yaml, apps/, jobs/, .gitignore, package.json, .npmrc if the package comes from Git or a URL, and .vscode/settings.json with the schema of apps and jobs. Existing files are not changed. In a terminal it asks for what no option gives. It connects to the hosts of --masters and --agents to show their SSH host keys, unless --host-keys is given, and to read their operating system, unless --system is given. It changes nothing on them.",
+            "Creates the stack file Pulumi.NAME.yaml, and the files that all sites in a folder share: Pulumi.yaml, apps/, jobs/, .gitignore, package.json, .npmrc if the package comes from Git or a URL, and .vscode/settings.json with the schema of apps and jobs. The key that opens the backups goes to ~/.config/pulumi-mesos/keys. Existing files are not changed. In a terminal it asks for what no option gives. It connects to the hosts of --masters and --agents to show their SSH host keys, unless --host-keys is given, and to read their operating system, unless --system is given. It changes nothing on them.",
         exitStatuses: {
             0: "success",
             2: "wrong usage, or the stack file exists",
@@ -28,6 +28,10 @@ const declareInit = () =>
         .option(
             "--host-keys <FILE>",
             "a known_hosts file that has the keys of these hosts; default: those that ssh uses",
+        )
+        .option(
+            "--backups <LOCATION>",
+            "where backups go: ssh://USER@HOST/FOLDER, to which the hosts also save their data every day; a folder of this machine; or none; default: backups",
         )
         .option(
             "--from-hosts",
@@ -53,7 +57,7 @@ const declareInit = () =>
             new Option(
                 "--apps-of <STACK>",
                 "create a stack without hosts, for a team's apps on the Marathon of this site in the same project",
-            ).conflicts(["masters", "agents", "system", "user", "key", "hostKeys", "fromHosts", "cloud"]),
+            ).conflicts(["masters", "agents", "system", "user", "key", "hostKeys", "backups", "fromHosts", "cloud"]),
         )
         .option(
             "--reader <NAME>",

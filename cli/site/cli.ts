@@ -12,6 +12,7 @@ import { renderStackSchema } from "../../site/generate/stackSchema";
 import { formatOpenPorts, listOpenPorts, type OpenPorts } from "../../site/openPorts";
 import { describePlainSecret, listPlainSecrets } from "../../site/plainText";
 import { drawSite, insertPicture } from "../../site/picture";
+import { describeData, listDataSets } from "../../site/plan/dataSets";
 import { describeSoleHost, listSoleHosts } from "../../site/plan/soleHosts";
 import type { WorkSummary } from "../../site/plan/workSummary";
 import { describePlan, describeWork } from "../../site/summary";
@@ -54,8 +55,7 @@ function printIssues(file: string, issues: readonly Issue[], isJson: boolean): v
 
 interface PrintedPlan extends SitePlan, WorkSummary {
     readonly openPorts: readonly OpenPorts[];
-    /** @default - there is none */
-    readonly unsavedData?: readonly string[];
+    readonly savedData?: readonly string[];
     readonly soleHosts?: readonly string[];
     readonly plainSecrets?: readonly string[];
     /** @default - no host has setup steps */
@@ -91,7 +91,10 @@ function planOrPrintIssues(
     const { plan, site } = result;
     const work = planSiteWork(site, plan, root, stack.values);
     if ("work" in work && failure === undefined) {
-        const warnings = stack.locate([...stack.warnings, ...plan.warnings, ...work.work.warnings], file);
+        const warnings = stack.locate(
+            [...stack.warnings, ...plan.warnings, ...work.work.warnings, ...work.work.backupGaps],
+            file,
+        );
         // The checks of definitions know some placeholders too.
         const placeholders = stack
             .locate([...stack.findPlaceholders(), ...work.work.placeholders], file)
@@ -101,8 +104,8 @@ function planOrPrintIssues(
             ...work.work.summary,
             warnings: [...warnings, ...mergePlaceholders(placeholders)],
             openPorts: listOpenPorts(site, plan),
-            unsavedData: work.work.unsavedData.length > 0 ? work.work.unsavedData : undefined,
             ...(isCheck && {
+                savedData: listDataSets(site).map(describeData),
                 soleHosts: listSoleHosts(site, plan).map(describeSoleHost),
                 plainSecrets: listPlainSecrets(site).map(describePlainSecret),
             }),
@@ -145,18 +148,17 @@ export function generateFiles(commandReference: string, onlyCheck: boolean): num
 
 function printCheck(
     file: string,
-    { warnings, openPorts, unsavedData, soleHosts = [], plainSecrets = [] }: PrintedPlan,
+    { warnings, openPorts, savedData = [], soleHosts = [], plainSecrets = [] }: PrintedPlan,
     isJson: boolean,
 ): void {
     if (isJson) {
-        printJson({ file, issues: [], warnings, openPorts, unsavedData, soleHosts, plainSecrets });
+        printJson({ file, issues: [], warnings, openPorts, savedData, soleHosts, plainSecrets });
         return;
     }
     if (warnings.length > 0) printText(formatIssues(warnings, "warning"));
     const count = warnings.length === 1 ? "1 warning" : `${warnings.length} warnings`;
     printText(`${file}: no errors${warnings.length > 0 ? `, ${count}` : ""}`);
-    if (unsavedData !== undefined)
-        printText(["\nData that no backup covers (backup.data):", ...unsavedData].join("\n  "));
+    if (savedData.length > 0) printText(["\nData that the hosts back up:", ...savedData].join("\n  "));
     if (soleHosts.length > 0) printText(["\nHosts whose loss alone stops work:", ...soleHosts].join("\n  "));
     if (plainSecrets.length > 0)
         printText(["\nSecrets that cross the network in plain text:", ...plainSecrets].join("\n  "));

@@ -4,8 +4,8 @@ import { quoteForShell } from "../../common/formats/shell";
 import { failureReason, runProcess } from "../../common/process";
 import type { Connection } from "../ssh/connection";
 import type { BackupStore } from "./backupStore";
-import { storeKindOf } from "./location";
-import { findSshLogin, parseSshLocation } from "./sshLogin";
+import { parseSshLocation, storeKindOf } from "./location";
+import { findSshLogin } from "./sshLogin";
 
 export class FolderStore implements BackupStore {
     private readonly folder: string;

@@ -5,6 +5,7 @@ import { CONNECT_TIMEOUT_SEC } from "../ssh/arguments";
 import { BastionError } from "../ssh/bastion";
 import { type Connection, sshAddressOf, type SshFailure } from "../ssh/connection";
 import { diagnoseFailure, loginOptions } from "../ssh/login";
+import { parseSshLocation } from "./location";
 
 /** The exit status of ssh when it has failed itself. */
 const SSH_FAILED = 255;
@@ -20,19 +21,6 @@ function targetArguments(connection: Connection): string[] {
         "--",
         user === undefined ? address : `${user}@${address}`,
     ];
-}
-
-/** @throws {UserError} when the location is not `ssh://[user@]host[:port]/folder` */
-export function parseSshLocation(location: string): Pick<Connection, "address" | "port" | "user"> & { folder: string } {
-    const url = URL.canParse(location) ? new URL(location) : undefined;
-    if (url === undefined || url.hostname === "" || url.pathname === "")
-        throw new UserError(`${location} is not a valid location: the form is ssh://[user@]host[:port]/folder`);
-    return {
-        address: url.hostname,
-        port: url.port === "" ? undefined : Number(url.port),
-        user: url.username === "" ? undefined : url.username,
-        folder: url.pathname.replace(/(?<=.)\/$/, ""),
-    };
 }
 
 /** @returns undefined in place of the login with the administrator's own configuration */

@@ -1,6 +1,7 @@
 /** Escaping functions by name, for values that are inserted later than their place is known. */
 import { escapeJson } from "./json";
 import { escapeExpansions, escapeInDoubleQuotes, escapeInSingleQuotes, quoteDefault, quoteForShell } from "./shell";
+import { formatPrivateKey, formatPublicKey } from "./sshKey";
 import { escapeVariable } from "./systemd";
 import { encodeUrlLogin, encodeUrlParameter } from "./url";
 
@@ -17,6 +18,8 @@ const functions = {
     default: quoteDefault,
     expanded: escapeExpansions,
     comment: (text: string): string => text.replaceAll("\n", " "),
+    sshPrivateKey: formatPrivateKey,
+    sshPublicKey: formatPublicKey,
 };
 
 export type Escape = keyof typeof functions;

@@ -100,6 +100,11 @@ export class SiteSecrets extends pulumi.ComponentResource {
         return value;
     }
 
+    /** For a value from a resource that itself needs secrets. */
+    public addValue(name: string, value: pulumi.Output<string>): void {
+        this.values.set(name, value);
+    }
+
     /** False for secrets that only the site's apps and jobs use: they are in the stack's configuration. */
     public has(name: string): boolean {
         return this.values.has(name);

@@ -62,6 +62,9 @@ export type PlannedSite = Extract<PlanResult, { plan: unknown }> &
         readonly source?: StackSource;
     };
 
+/** A secret must not be filled in as plain text. */
+const readPlainValue = (name: string): string | undefined => (isStackSecret(name) ? undefined : readStackValue(name));
+
 function readDeclaration(): unknown {
     const text = readStackValue("site");
     if (text === undefined)
@@ -106,7 +109,10 @@ export function readSite({ declaration, secrets, state, addresses, locate: locat
         locateInProgram?.(merged.locate(issues)) ?? source?.stack.locate(issues, source.file) ?? merged.locate(issues);
     if (merged.issues.length > 0) throw makeError(locate(merged.issues));
     const config = expandHome(anchorFiles(merged.config, root), homedir());
-    const result = planSite(keepDeployed(config, state), state.resources, root, addresses);
+    const result = planSite(keepDeployed(config, state), state.resources, root, addresses, {
+        root,
+        config: readPlainValue,
+    });
     if ("issues" in result) throw makeError(locate(result.issues));
     const secretIssues = checkGivenSecrets(result.plan.secrets, secrets.text);
     if (secretIssues.length > 0) throw makeError(secretIssues);
@@ -131,8 +137,7 @@ export function readWork({ site, plan, source, secrets, state, locate, addresses
         plan,
         pulumi.getRootDirectory(),
         {
-            // A secret must not be filled in as plain text.
-            config: (name) => (isStackSecret(name) ? undefined : readStackValue(name)),
+            config: readPlainValue,
             numberText: (source ?? readStackSource())?.stack.values.numberText,
             hasSecret: (name) => secrets.value(name) !== undefined,
         },
@@ -140,7 +145,7 @@ export function readWork({ site, plan, source, secrets, state, locate, addresses
     );
     if ("issues" in result) throw makeError(locate(result.issues));
     if (addresses !== undefined) return result;
-    logWarnings(locate(result.work.warnings));
+    logWarnings(locate([...result.work.warnings, ...result.work.backupGaps]));
     if (pulumi.runtime.isDryRun()) warnOfJobDeletions(result.work, state);
     return result;
 }
@@ -159,7 +164,10 @@ export function requireSecrets({ secrets }: SitePlan, work: WorkPlan, present: G
         (name) => present.value(name) === undefined,
     );
     if (missing.length === 0) return;
-    const commands = missing.map((name) => `    ${formatCommand("config set", pulumi.getStack())} --secret ${name}`);
+    const commands = missing.map((name) => {
+        const purpose = secrets.find((secret) => secret.name === name)?.purpose;
+        return `    ${formatCommand("config set", pulumi.getStack())} --secret ${name}${purpose === undefined ? "" : `  # ${purpose}`}`;
+    });
     throw new pulumi.RunError(
         `the configuration lacks secrets that the site does not generate; nothing was changed\n${commands.join("\n")}`,
     );

@@ -8,7 +8,9 @@ import { UsageError, UserError } from "../../common/errors";
 import { ownConfigKey } from "../../site/deployed/record";
 import { adoptedCertificatesKey, formerAuthoritiesKey, privateKeySecret } from "../../site/plan/certificates";
 import { executorKeySecret } from "../../site/plan/principals";
+import { dataSecret, listDataSets } from "../../site/plan/dataSets";
 import { listServices } from "../../site/plan/services";
+import { KEY_SEED } from "../../site/plan/storeAccess";
 import type { SitePlan } from "../../site/plan/types";
 import { findSecretTraits } from "../../site/workloads/traits";
 import { holdMachines } from "../../stack/lock/hold";
@@ -139,7 +141,11 @@ async function findSecrets({ site, stack, progress }: RescueContext, preferredHo
         const value = await stack.readConfigSecret(name);
         if (value !== undefined) secrets.set(name, value);
     }
-    const isNew = (name: string): boolean => errors.length === 0 && findSecretTraits(name)?.mayBeAbsent === true;
+    // Data that no entry names may never have been saved.
+    const implied = listDataSets(site.site).flatMap(({ name, isImplied }) => (isImplied ? dataSecret(name) : []));
+    const mayBeAbsent = (name: string): boolean =>
+        implied.includes(name) || findSecretTraits(name)?.mayBeAbsent === true;
+    const isNew = (name: string): boolean => name === KEY_SEED || (errors.length === 0 && mayBeAbsent(name));
     const unknown = missing.filter((name) => !secrets.has(name) && !isNew(name));
     if (unknown.length + conflicts.length > 0)
         throw new UserError(explainMissingSecrets(site.stack, unknown, conflicts, errors));

@@ -106,7 +106,7 @@ export async function readDataAges({ site, plan }: PlannedSite, ssh: Ssh): Promi
         host: spec.host,
         found: await lookUp(readRecords(spec, ssh)),
     }));
-    return listDataSets(site).map(({ name, hosts }) => {
+    return listDataSets(site).flatMap(({ name, hosts, isImplied }) => {
         const records = new Map<string, DataRecord>();
         const failures: string[] = [];
         const damages: string[] = [];
@@ -120,6 +120,8 @@ export async function readDataAges({ site, plan }: PlannedSite, ssh: Ssh): Promi
         }
         const times = [...records.values()].flatMap(({ time }) => (time > 0 ? time * 1000 : []));
         const trouble = [failures, damages, describeSpareVolumes(records)].flatMap(summarize).join("; ") || undefined;
+        // Every host has looked, and none has files yet.
+        if (isImplied && times.length === 0 && trouble === undefined && records.size === hosts.length) return [];
         return times.length === 0
             ? { name, trouble: trouble ?? "no backup yet" }
             : { name, timeMs: Math.min(...times), trouble };

@@ -1,22 +1,26 @@
-/** The backup of the state that follows each deployment, in a folder `CLUSTER-TIME-pulumi`. */
+/** The backup of the state and the programs that follows each deployment, in a folder `CLUSTER-TIME-pulumi`. */
 import { existsSync, readFileSync } from "node:fs";
 import { isAbsolute } from "node:path/posix";
 import type { BackupStore } from "../../clients/backups/backupStore";
 import { manifestName, storeKindOf } from "../../clients/backups/location";
 import type { RecordedResource } from "../../clients/pulumiState";
-import { UserError } from "../../common/errors";
+import { firstLine, UserError } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
 import { asObject } from "../../common/json";
 import { loadStack } from "../../site/load";
+import { keepMembers } from "../../site/plan/elastic";
 import type { Deployed } from "../../stack/deploy/deploy";
 import type { StackLocation } from "../../stack/location";
+import { recoverMembers } from "../../stack/members";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { readRecordedSites } from "../../stack/recordedSite";
 import { backUpState, identifyState, storeParts } from "./create";
-import { backupName, findLatest, parseBackupName, parseManifest, sha256 } from "../rescue/manifest";
+import { keepPrograms, removeUnusedPrograms } from "./keepPrograms";
+import { backupName, findLatest, type KeptProgram, parseBackupName, parseManifest, sha256 } from "../rescue/manifest";
+import { isCopyOf, surveyPrograms } from "../rescue/programs/hosts";
 import { Progress } from "../rescue/progress";
-import { readSite, requireBackup, type RescueSite } from "../rescue/site";
-import { openSiteStore } from "../rescue/siteStore";
+import { readSite, requireBackup, type RescueContext, type RescueSite } from "../rescue/site";
+import { connectMachines, openSiteStore } from "../rescue/siteStore";
 
 /** A store that is down must not hold a deployment up for long. */
 const STORE_SEC = 120;
@@ -67,26 +71,55 @@ async function readNewest(store: BackupStore, cluster: string) {
     if (name === undefined) return undefined;
     const text = (await store.readFile(name, manifestName)).toString();
     try {
-        const { parts, time, recipients } = parseManifest(text, name);
+        const { parts, time, recipients, programs } = parseManifest(text, name);
         return parts.pulumi?.facts.part === "pulumi"
-            ? { ...parts.pulumi.facts, name, ms: Date.parse(time), recipients }
+            ? { ...parts.pulumi.facts, name, ms: Date.parse(time), recipients, programs }
             : undefined;
     } catch {
         return undefined;
     }
 }
 
+/**
+ * The hosts are asked only if the declaration names a release that the last backup lacks. The state is saved even if that fails.
+ *
+ * @returns undefined if the earlier copies stand
+ */
+async function renewPrograms(
+    context: RescueContext,
+    earlier: readonly KeptProgram[],
+): Promise<KeptProgram[] | undefined> {
+    const declared = await surveyPrograms(context, () => false);
+    if (declared.every(({ planned }) => earlier.some((kept) => isCopyOf(planned, kept)))) return undefined;
+    const warn = (reason: string): boolean => process.stderr.write(`warning: the backup lacks a program: ${reason}\n`);
+    try {
+        const site = await connectMachines(context);
+        const plan = keepMembers(site.plan, await recoverMembers(site.plan, context.stack));
+        const store = await openSiteStore(context, requireBackup(site).to);
+        const { programs, problems } = await keepPrograms({ ...context, site: { ...site, plan } }, store);
+        problems.forEach(warn);
+        return programs;
+    } catch (error) {
+        warn(firstLine(error));
+        return undefined;
+    }
+}
+
 async function backUpTo(location: string, site: RescueSite, { stack, state, hasSucceeded }: Deployed): Promise<void> {
-    const { recipients, keep } = requireBackup(site);
+    const { recipients, keep, to, programs: keepsPrograms } = requireBackup(site);
     const { cluster } = site.plan;
     const context = { site, stack, progress: new Progress() };
     const store = await openSiteStore(context, location, STORE_SEC);
     const newest = await readNewest(store, cluster);
     const { digest, origin } = identifyState(state.resources);
-    if (newest?.digest === digest && newest.recipients.join() === recipients.join()) return;
+    const hasSameKeys = newest?.recipients.join() === recipients.join();
+    if (newest?.digest === digest && hasSameKeys) return;
     // An `up` after the loss of the state is refused, but has generated other secrets by then.
     if (!hasSucceeded && newest !== undefined && newest.origin !== origin) return;
     const part = await backUpState(context, recipients, { state, isOfDeployment: true });
+    const earlier = hasSameKeys ? newest.programs : undefined;
+    const renewed =
+        keepsPrograms && hasSucceeded && location === to ? await renewPrograms(context, earlier ?? []) : undefined;
     // It must be the newest, even beside one of the same second or of a clock that is ahead.
     const time = new Date(Math.max(Date.now(), (newest?.ms ?? 0) + 1000));
     const folder = `${backupName(cluster, time)}-pulumi`;
@@ -94,11 +127,19 @@ async function backUpTo(location: string, site: RescueSite, { stack, state, hasS
     await storeParts(
         store,
         folder,
-        { format: 1, cluster, time: time.toISOString(), recipients: [...recipients], parts },
+        {
+            format: 1,
+            cluster,
+            time: time.toISOString(),
+            recipients: [...recipients],
+            parts,
+            programs: renewed ?? earlier,
+        },
         [part],
     );
     process.stderr.write(`the state is backed up: ${store.location}/${folder}\n`);
     for (const name of findSpareStates(await store.listFolders(), cluster, keep)) await store.removeFolder(name);
+    if (renewed !== undefined) await removeUnusedPrograms(context, store);
 }
 
 /** Backs up the state for each site that declares `backup`, unless the store has it already. */

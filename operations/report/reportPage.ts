@@ -67,6 +67,7 @@ const otherTitles: Readonly<Record<string, string>> = {
     Lookup: "recorded id of an image or network",
     Machine: "host keys, properties or file system of a machine",
     AuthorizedKeys: "SSH keys",
+    BackupAccess: "keys of the hosts on the store of backups",
     WorkData: "place of a workload's data",
 };
 

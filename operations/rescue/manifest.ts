@@ -111,7 +111,7 @@ const manifestSchema = z.strictObject({
             facts: factsSchema,
         }),
     ),
-    /** Only with `backup.programs`. */
+    /** Not with `backup.programs: false`, and not in the backups of timers. */
     programs: z.array(keptProgramSchema).optional(),
 });
 

@@ -239,6 +239,10 @@ class Backup:
         for name in earlier:
             store.remove(name)
 
+    def must_have_files(self) -> bool:
+        """Of several hosts, some may never have run the app. Data that no entry names may not exist yet."""
+        return len(self.settings["hosts"]) == 1 and not self.settings.get("mayBeEmpty")
+
     def run(self) -> None:
         """One volume's failure does not keep the others from being saved."""
         started = int(time.time())
@@ -258,8 +262,7 @@ class Backup:
             raise ValueError("; ".join(dict.fromkeys(self.errors)))
         if self.saved:
             update_record(self.name, time=started, error="")
-        # Of several hosts, some may never have run the app.
-        elif "path" in self.settings and (len(self.settings["hosts"]) == 1 or read_record(self.name)["time"]):
+        elif "path" in self.settings and (self.must_have_files() or read_record(self.name)["time"]):
             raise ValueError(f"{self.settings['path']} is missing or empty, apart from excluded files")
         else:
             update_record(self.name, time=0, error="", checkError="")

@@ -118,6 +118,60 @@ class SshStore:
         self.run(f"rm -rf {self.quote(folder)}")
 
 
+class SftpStore(SshStore):
+    """The same with a key that mesos_gate.py confines, which runs no commands. Its folders have only files."""
+
+    def run(self, command, data=b""):
+        """`command` has a line for each of sftp's commands. One that begins with "-" may fail."""
+        options = ["-P" if word == "-p" else word for word in self.ssh[1:]]
+        result = subprocess.run(["sftp", "-b", "-", *options], input=command.encode(), stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=REMOTE_SEC, check=False)
+        if result.returncode != 0:
+            lines = result.stderr.decode(errors="replace").strip().splitlines()
+            # "Connection closed" follows the reason. "Failure" is sftp's word for the general error.
+            reason = next((line for line in reversed(lines) if not line.startswith("Connection closed")), "the connection was closed")
+            raise StoreError(f"{self.ssh[-1]}: {re.sub(': Failure$', ': SSH_FX_FAILURE; the store may be full', reason.strip())}")
+        return result.stdout
+
+    def quote(self, *names):
+        return f'"{"/".join([self.root, *names])}"'
+
+    def check_writable(self):
+        """The key may write nothing but backups."""
+
+    def list(self):
+        try:
+            lines = self.run(f"cd {self.quote()}\nls -1\n").decode(errors="replace").splitlines()
+        except StoreError as error:
+            if "No such file" not in str(error):
+                raise
+            return []
+        return [line for line in lines if not line.startswith("sftp>")]
+
+    names = list
+
+    def read(self, folder, name):
+        with tempfile.NamedTemporaryFile(dir="/var/tmp") as copy:
+            self.run(f'get {self.quote(folder, name)} "{copy.name}"\n')
+            return copy.read()
+
+    def publish(self, folder, files):
+        unfinished = f".{folder}.new"
+        with tempfile.TemporaryDirectory(dir="/var/tmp") as local:
+            for name, content in files.items():
+                with open(os.path.join(local, name), "wb") as out:
+                    out.write(content)
+            puts = "".join(f'put -f "{local}/{name}" {self.quote(unfinished, name)}\n' for name in files)
+            try:
+                self.run(f"-mkdir {self.quote(unfinished)}\n{puts}rename {self.quote(unfinished)} {self.quote(folder)}\n")
+            except StoreError:
+                with contextlib.suppress(StoreError):
+                    self.remove(unfinished)
+                raise
+
+    def remove(self, folder):
+        self.run(f"-rm {self.quote(folder)}/*\nrmdir {self.quote(folder)}\n")
+
+
 class S3Store:
     """A folder in a bucket. S3 cannot rename, so a backup is complete when its manifest exists: that is written last and removed first."""
 
@@ -188,5 +242,5 @@ class S3Store:
 def open_store(settings):
     location = settings["to"]
     if location.startswith("ssh://"):
-        return SshStore(location, settings["sshOptions"])
+        return (SftpStore if settings.get("isConfined") else SshStore)(location, settings["sshOptions"])
     return S3Store(location, settings["s3"]) if location.startswith("s3://") else FolderStore(location)

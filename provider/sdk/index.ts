@@ -1,5 +1,6 @@
 /** The plugin's resources and functions, for programs. */
 export * from "./authorizedKeys";
+export * from "./backupAccess";
 export * from "./cloud";
 export * from "./cloudRef";
 export * from "./connection";

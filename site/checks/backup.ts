@@ -1,9 +1,7 @@
 /** `backup`: the S3 store, and the timer on the hosts. */
 import { storeKindOf } from "../../clients/backups/location";
-import type { SiteConfig } from "../schema";
+import type { BackupConfig } from "../schema/backup";
 import type { CheckInput, Report } from "./report";
-
-type BackupConfig = NonNullable<SiteConfig["backup"]>;
 
 function checkS3({ to, timer, s3 }: BackupConfig, report: Report): void {
     const destination = [to, timer?.to].find((place) => place !== undefined && storeKindOf(place) === "s3");
@@ -19,9 +17,9 @@ function checkS3({ to, timer, s3 }: BackupConfig, report: Report): void {
         });
 }
 
-function checkHostKeys({ to, hostKeys }: NonNullable<BackupConfig["timer"]>, report: Report): void {
+function checkHostKeys({ to, access, hostKeys }: NonNullable<BackupConfig["timer"]>, report: Report): void {
     const isRemote = storeKindOf(to) === "ssh";
-    if (isRemote && hostKeys.length === 0)
+    if (isRemote && access === "shared" && hostKeys.length === 0)
         report.addError("BACKUP_HOST_KEYS", "backup.timer.hostKeys", "the SSH target's host keys are missing", {
             allowed: "at least one key, e.g. ssh-ed25519 AAAA…",
             fix: `run ssh-keyscan ${new URL(to).hostname}, compare the keys with those that its owner gives you, and add them as \`type key\``,
@@ -34,14 +32,15 @@ function checkHostKeys({ to, hostKeys }: NonNullable<BackupConfig["timer"]>, rep
 }
 
 /** Checks `backup`. */
-export function checkBackup({ site: { backup }, uses }: CheckInput, report: Report): void {
+export function checkBackup({ site: { backup } }: CheckInput, report: Report): void {
     if (backup === undefined) return;
     checkS3(backup, report);
     const { to, timer } = backup;
     if (timer === undefined) return;
-    if (backup.data === undefined && !uses.some(({ role }) => role === "zookeeper" || role === "mesosMaster"))
-        report.addError("BACKUP_NOTHING", "backup.timer", "this site runs neither ZooKeeper nor masters to back up", {
-            fix: "remove the timer; existing servers are backed up where they are run",
+    if (storeKindOf(timer.to) === "folder" && !timer.to.startsWith("/"))
+        report.addError("BACKUP_PLACES", "backup.timer", "the hosts cannot write to a folder of this machine", {
+            value: to,
+            fix: "set `backup.to` to ssh://USER@HOST/FOLDER or s3://BUCKET/FOLDER",
         });
     if (timer.to !== to)
         report.addWarning("BACKUP_PLACES", "backup.timer.to", "`pulumi-mesos backup` uses another destination", {

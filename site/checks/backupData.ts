@@ -2,8 +2,9 @@
 import { storeKindOf } from "../../clients/backups/location";
 import { suggestName } from "../../common/nearest";
 import { formatPath } from "../fieldPath";
-import { type DataConfig, type DataSet, listDataSets, listWorkloadData } from "../plan/dataSets";
+import { type DataSet, isReplaceable, listDataSets, listWorkloadData } from "../plan/dataSets";
 import type { SiteConfig } from "../schema";
+import type { DataConfig } from "../schema/backup";
 import { poolOf } from "./hostUses";
 import type { CheckInput, Report } from "./report";
 
@@ -51,7 +52,7 @@ function checkNames(site: SiteConfig, key: string, config: DataConfig, report: R
 function checkSettings(key: string, { path, before, user, login }: DataConfig, to: string, report: Report): void {
     const refuse = (field: string, value: string, message: string, fix: string): void =>
         report.addError("BACKUP_DATA_SETTING", pathOf(key, field), message, { value, fix });
-    if (path !== undefined && /^\/*$|^\/(etc|usr|var|var\/lib)\/*$|\/\.\.?(\/|$)/.test(path))
+    if (path !== undefined && !isReplaceable(path))
         refuse("path", path, "a restore could not replace this directory", "name the data's own, without . or ..");
     if (user !== undefined && before === undefined)
         refuse("user", user, "there is no command to run as this user", "remove it, or set `before`");
@@ -106,9 +107,9 @@ export function checkBackupData(input: CheckInput, report: Report): void {
     const { data = {}, timer } = site.backup ?? {};
     if (Object.keys(data).length > 0 && timer === undefined)
         report.addError("BACKUP_DATA_TIMER", "backup.data", "the hosts have no store for it", {
-            fix: "declare `backup.timer` with its `to`",
+            fix: "set `backup.to` to ssh://USER@HOST/FOLDER or s3://BUCKET/FOLDER",
         });
-    const sets = listDataSets(site);
+    const sets = listDataSets(site).filter(({ isImplied }) => isImplied !== true);
     for (const [key, config] of Object.entries(data)) {
         checkChoices(key, config, report);
         checkNames(site, key, config, report);

@@ -122,12 +122,17 @@ function findMeantKey(key: string, known: readonly string[]): string | undefined
     return findNearest(key, known) ?? known.find((name) => withoutUnit(name) === withoutUnit(key));
 }
 
-/** For a `tls`, which is a boolean or a map, zod reports only that neither fits. This takes the errors inside the map instead. */
-export const listShapeErrors = ({ issues }: z.core.$ZodError): z.core.$ZodIssue[] =>
+/** For these fields, which are a boolean or a map, zod reports only that neither fits. This takes the errors inside the map instead. */
+export const listShapeErrors = ({ issues }: Pick<z.core.$ZodError, "issues">): z.core.$ZodIssue[] =>
     issues.flatMap((error) => {
-        const inner = error.code === "invalid_union" && error.path.at(-1) === "tls" ? (error.errors[1] ?? []) : [];
+        const inner =
+            error.code === "invalid_union" && /^(tls|backup|timer)$/.test(String(error.path.at(-1)))
+                ? (error.errors[1] ?? [])
+                : [];
         const isMap = inner.some(({ code, path }) => path.length > 0 || code === "unrecognized_keys");
-        return isMap ? inner.map((one) => ({ ...one, path: [...error.path, ...one.path] })) : error;
+        return isMap
+            ? listShapeErrors({ issues: inner.map((one) => ({ ...one, path: [...error.path, ...one.path] })) })
+            : error;
     });
 
 /** Translates the errors of zod. Several unknown keys become an issue each; a misspelt key is not also reported as missing. */

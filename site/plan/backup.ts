@@ -10,19 +10,12 @@ import { type Host, resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
 import { masterPaths } from "./paths";
 import { operatorPrincipal } from "./principals";
-import { secretMark } from "./secrets";
-import type { HostSpec, ManagedFile, SchedulerPlan, SecretPlan } from "./types";
+import { targetAccess } from "./storeAccess";
+import type { HostSpec, ManagedFile, SchedulerPlan } from "./types";
 import { zookeeperMembers } from "./zookeeper";
 import { zookeeperInstall } from "./zookeeperInstall";
 import { frameworkStates } from "./zookeeperRoot";
 import { timerPaths } from "./backupPaths";
-import { dataSecret, listDataSets } from "./dataSets";
-
-/** The stack's secret with the private key for an SSH target. The administrator creates it. */
-const backupKeySecret = "backup-key";
-
-/** The stack's secrets with the key of an S3-compatible store. */
-export const s3Secrets = { accessKey: "backup-s3-access-key", secretKey: "backup-s3-secret-key" } as const;
 
 /** Programs of `programs/backup`. */
 export const backupPrograms = [
@@ -90,92 +83,12 @@ export function registryBackupSettings(site: SiteConfig, host: Host): BackupPart
     };
 }
 
-type BackupConfig = NonNullable<SiteConfig["backup"]>;
-
-const targetSecrets = { ssh: [backupKeySecret], s3: Object.values(s3Secrets), folder: [] };
-
-const withLogin = (secret: string, login: string | undefined): string =>
-    login === undefined ? secret : `${secret}-${login}`;
-
-export function backupSecrets(site: SiteConfig): SecretPlan[] {
-    if (site.backup?.timer === undefined) return [];
-    const sets = listDataSets(site);
-    const logins = [undefined, ...sets.map(({ config }) => config.login)];
-    return [
-        ...targetSecrets[storeKindOf(site.backup.timer.to)].flatMap((name) =>
-            logins.map((login) => ({ name: withLogin(name, login), length: 0, given: true })),
-        ),
-        ...sets.map(({ name }) => ({ name: dataSecret(name), length: 40 })),
-    ];
-}
-
-/** The target's host keys in the format of known_hosts. */
-function formatKnownHosts(target: string, keys: readonly string[]): string {
-    const { hostname, port } = new URL(target);
-    const name = port === "" || port === "22" ? hostname : `[${hostname}]:${port}`;
-    return keys.map((key) => `${name} ${key}\n`).join("");
-}
-
-const listSshOptions = (key: string, knownHosts: string): string[] => [
-    ...["-i", key, "-o", "IdentitiesOnly=yes"],
-    ...["-o", `UserKnownHostsFile=${knownHosts}`, "-o", "StrictHostKeyChecking=yes"],
-];
-
-/** In the format of Amazon's clients. */
-const formatS3Key = (login: string | undefined): string => `[default]
-aws_access_key_id = ${secretMark(withLogin(s3Secrets.accessKey, login))}
-aws_secret_access_key = ${secretMark(withLogin(s3Secrets.secretKey, login))}
-`;
-
-/** What a host needs to write to a target. */
-interface TargetAccess {
-    readonly packages: readonly string[];
-    readonly files: Readonly<Record<string, ManagedFile>>;
-    /** For the programs of `programs/backup`. */
-    readonly settings: object;
-}
-
-/**
- * @param prefix of the paths of its files
- * @param login a separate account at the store
- */
-export function targetAccess(
-    { s3 }: BackupConfig,
-    { to, hostKeys }: NonNullable<BackupConfig["timer"]>,
-    prefix: string,
-    login?: string,
-): TargetAccess {
-    const [key, knownHosts, s3Key] = [`${prefix}id`, `${prefix}known_hosts`, `${prefix}s3-key.ini`];
-    switch (storeKindOf(to)) {
-        case "ssh":
-            return {
-                packages: ["openssh-client"],
-                files: {
-                    [knownHosts]: managedFile(formatKnownHosts(to, hostKeys)),
-                    [key]: managedFile(`${secretMark(withLogin(backupKeySecret, login))}\n`),
-                },
-                settings: {
-                    to: login === undefined ? to : to.replace(/^ssh:\/\/([^@/]+@)?/, `ssh://${login}@`),
-                    sshOptions: listSshOptions(key, knownHosts),
-                },
-            };
-        case "s3":
-            return {
-                packages: ["python3-boto3"],
-                files: { [s3Key]: managedFile(formatS3Key(login)) },
-                settings: { to, s3: { ...s3, keyFile: s3Key } },
-            };
-        case "folder":
-            return { packages: [], files: {}, settings: { to } };
-    }
-}
-
 /** Plans a timer for every ZooKeeper member and every master. The leader of a part backs it up. */
 export function planBackups({ site, hosts }: PlanContext, frameworks: readonly SchedulerPlan[]): HostSpec[] {
     const { cluster, backup } = site;
     if (backup?.timer === undefined || site.rehearsal !== undefined) return [];
     const { at, healthTimeoutSec } = backup.timer;
-    const access = targetAccess(backup, backup.timer, `${paths.directory}/`);
+    const access = targetAccess(site, backup.timer, `${paths.directory}/`);
     const ensemble = zookeeperMembers(site, hosts).map(({ name }) => name);
     const masters = resolveHosts(site.masters.members ?? [], hosts).map(({ name }) => name);
     const names = [...new Set([...ensemble, ...masters])];
@@ -202,6 +115,7 @@ export function planBackups({ site, hosts }: PlanContext, frameworks: readonly S
             hosts: names,
             recipients: backup.recipients,
             keep: backup.keep,
+            access: backup.timer?.access,
             ...access.settings,
             parts: [
                 ...(ensemble.includes(host.name) ? [zookeeperBackupSettings(site, statePaths)] : []),

@@ -1,11 +1,11 @@
-/** The timers with which hosts save `backup.data`. */
+/** The timers with which hosts save their data. */
 import { join, relative } from "node:path/posix";
 import { toSafePath } from "../../clients/marathon/storage/ids";
 import { groupBy } from "../../common/groupBy";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import { listNeeds } from "../workloads/workload";
-import { backupPrograms, formatMounts, targetAccess } from "./backup";
+import { backupPrograms, formatMounts } from "./backup";
 import { DATA_PROGRAMS, DATA_SETTINGS, dataPaths } from "./backupPaths";
 import type { PlanContext } from "./context";
 import { dataSecret, type DataSet, listDataSets, volumePath } from "./dataSets";
@@ -15,6 +15,7 @@ import { isBelow, makeHostSpec, type ServiceSpec } from "./makeHostSpec";
 import { agentPaths } from "./paths";
 import { operatorPrincipal } from "./principals";
 import { secretMark } from "./secrets";
+import { targetAccess } from "./storeAccess";
 import type { HostSpec, PoolPlan } from "./types";
 
 const MODULES = [
@@ -96,11 +97,11 @@ function planSet(
     const { cluster, backup, rehearsal } = place.site;
     if (backup?.timer === undefined) throw new Error("the site has data backups, but no timer");
     const { name, hosts, config } = set;
-    const { at = backup.timer.at, keep = backup.keep, keepMonthly, login } = config;
+    const { at = backup.timer.at, keep = backup.keep, keepMonthly } = config;
     const services = listServices(set, place);
     const exclude = [...new Set([...config.exclude, ...services.flatMap((service) => service.exclude)])];
     const users = [...new Set([...listTaskUsers(place), ...services.map(({ user }) => user)])];
-    const access = targetAccess(backup, backup.timer, `${DATA_SETTINGS}/${name}.`, login);
+    const access = targetAccess(place.site, backup.timer, `${DATA_SETTINGS}/${name}.`, { set, host: place.host.name });
     const [settings, passwordFile] = [dataPaths.settings(name), `${DATA_SETTINGS}/${name}.password`];
     const source = describeSource(set, place);
     const files = {
@@ -108,7 +109,9 @@ function planSet(
         [passwordFile]: managedFile(`${secretMark(dataSecret(name))}\n`),
         [settings]: jsonFile({
             ...{ cluster, name, host: place.host.name, hosts, recipients: backup.recipients, passwordFile },
+            access: backup.timer.access,
             ...access.settings,
+            mayBeEmpty: set.isImplied,
             isReadOnly: rehearsal && true,
             ...source,
             before: config.before && { command: config.before, user: config.user, timeoutSec: config.beforeTimeoutSec },
@@ -155,7 +158,7 @@ function planHost(sets: readonly DataSet[], place: DataHost): HostSpec {
     });
 }
 
-/** @returns undefined for a site without `backup.data` */
+/** @returns undefined if no host has data to save */
 export function planDataBackups({ site, hosts }: PlanContext, pools: readonly PoolPlan[]): HostSpec[] | undefined {
     const uses = listDataSets(site).flatMap((set) => set.hosts.map((host) => ({ host, set })));
     if (uses.length === 0) return undefined;

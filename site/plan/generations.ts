@@ -4,7 +4,6 @@ import type { SiteConfig } from "../schema";
 import { findSecretTraits } from "../workloads/traits";
 import { listNeeds } from "../workloads/workload";
 import { alertmanagerSecrets } from "./alertDelivery";
-import { backupSecrets } from "./backup";
 import { isDataSecret } from "./dataSets";
 import { discoverySecrets } from "./discovery";
 import { loginSecrets } from "./login";
@@ -12,6 +11,7 @@ import { mesosGivenSecrets } from "./mesosSecrets";
 import { executorKeySecret, principalSecrets } from "./principals";
 import { REHEARSAL_MARK } from "./rehearsal";
 import { schedulerSecrets } from "./schedulers";
+import { backupSecrets } from "./storeAccess";
 import type { SecretPlan } from "./types";
 
 /** Renewing them moves or loses running tasks, so `secrets.generation` does not apply to them. */

@@ -22,8 +22,8 @@ export function secretMark(name: string, escapes: readonly Escape[] = []): strin
 }
 
 /** The mark of what {@link deriveSecret} makes of a secret. */
-export const derivedSecretMark = (name: string, holder: string): string =>
-    `@@secret:${name}${DERIVED}${encodeURIComponent(holder)}@@`;
+export const derivedSecretMark = (name: string, holder: string, escapes: readonly Escape[] = []): string =>
+    `@@secret:${name}${DERIVED}${[encodeURIComponent(holder), ...escapes].join(":")}@@`;
 
 /** @param suffix what {@link markPattern} captures after the name */
 export const isDerived = (suffix: string): boolean => suffix.startsWith(DERIVED);

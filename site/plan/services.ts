@@ -5,7 +5,17 @@ import type { HostSpec, NamedAgent, SitePlan } from "./types";
 export type ServicesPlan = Pick<
     SitePlan,
     | ("cluster" | "zookeeper" | "masters" | "pools" | "schedulers" | "loadBalancers" | "nameServers" | "frontPages")
-    | ("workloads" | "backups" | "dataBackups" | "endpoints" | "monitoring" | "autoscaler" | "firewalls" | "relays")
+    | (
+          | "workloads"
+          | "backups"
+          | "dataBackups"
+          | "storeAccess"
+          | "endpoints"
+          | "monitoring"
+          | "autoscaler"
+          | "firewalls"
+          | "relays"
+      )
     | ("pages" | "logins")
 >;
 

@@ -26,6 +26,7 @@ import { planRelays } from "./relays";
 import { planSchedulers } from "./schedulers";
 import { listServices, type ServicesPlan } from "./services";
 import { requireMounts } from "./startDropIns";
+import { planStoreAccess } from "./storeAccess";
 import type { Endpoint, PoolPlan, SitePlan, WorkloadsPlan } from "./types";
 import { mastersStateOwner, planZooKeeper, zookeeperMembers, zookeeperServers } from "./zookeeper";
 import { planZooKeeperRoot } from "./zookeeperRoot";
@@ -104,6 +105,7 @@ function planServices(context: PlanContext): ServicesPlan {
         logins: planLogins(context),
         backups: planBackups(context, frameworks),
         dataBackups: planDataBackups(context, pools),
+        storeAccess: planStoreAccess(site),
         pools,
         autoscaler: planAutoscaler(context),
         endpoints: { zookeeper: zookeeperEndpoints(context), masters, agents: agentEndpoints(context, pools) },

@@ -162,6 +162,8 @@ export interface SecretPlan {
     readonly length: number;
     /** Not generated, but set as the stack's secret `pulumi-mesos:NAME`, for example for existing masters. @default false */
     readonly given?: boolean;
+    /** Of a given secret, if its name does not tell. @default - none */
+    readonly purpose?: string;
     /** A given secret that the stack can do without; it is then empty. @default false */
     readonly isOptional?: boolean;
     /** What a given secret must look like: one line, or one line `USER:PASSWORD`. @default - any text */
@@ -170,6 +172,28 @@ export interface SecretPlan {
     readonly generation?: number;
     /** The generation of this secret alone. @default - it is never renewed */
     readonly ownGeneration?: number;
+}
+
+/** What one key may do on an SSH store: the arguments of mesos_gate.py. */
+export interface KeyScope {
+    readonly mode: "site" | "write" | "read";
+    readonly folder: string;
+    readonly owner: string;
+}
+
+/** What `up` sets up on an SSH store. */
+export interface StoreAccessPlan {
+    /** Marks the site's lines in authorized_keys. */
+    readonly name: string;
+    readonly location: string;
+    /** Its machine and its setup steps come first. @default - the store is on no host of the site */
+    readonly host?: string;
+    /** The preferred one first. */
+    readonly connections: readonly Connection[];
+    /** The stack file has none, so `up` reads them there. */
+    readonly needsHostKeys: boolean;
+    /** `key` is the mark of a public key. */
+    readonly grants: readonly (KeyScope & { readonly key: string })[];
 }
 
 /** A user of a service, with the name of the secret that is the password. */
@@ -294,8 +318,10 @@ export interface SitePlan {
     /** Rules that guard Metronome. @default - none */
     readonly firewalls?: readonly HostSpec[];
     readonly backups: readonly HostSpec[];
-    /** @default - the site has no `backup.data` */
+    /** @default - no host has data to save */
     readonly dataBackups?: readonly HostSpec[];
+    /** @default - no host gets a confined key for an SSH store */
+    readonly storeAccess?: StoreAccessPlan;
     /** Prometheus on the monitoring hosts, and the node exporter on every host. @default - no monitoring */
     readonly monitoring?: { readonly monitors: readonly HostSpec[]; readonly nodes: readonly HostSpec[] };
     readonly pools: readonly PoolPlan[];

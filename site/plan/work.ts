@@ -11,11 +11,13 @@ import { type Issue, makeIssue } from "../../common/issue";
 import type { JsonObject } from "../../common/json";
 import { checkDefinitions } from "../checks/definitions";
 import { checkHandOver } from "../checks/definitions/handOver";
-import { checkSavedApps, listUnsavedData } from "../checks/definitions/savedData";
+import { checkCoverage, checkSavedApps, checkSharedFolder, listAppData } from "../checks/definitions/savedData";
 import { findDefinitionPlaceholders } from "../checks/placeholders";
 import { checkEmptyFiles } from "../deployed/emptyFiles";
 import type { StackState } from "../deployed/state";
+import { expandRanges } from "../hostRanges";
 import type { SiteConfig } from "../schema";
+import type { DataConfig } from "../schema/backup";
 import { checkWorkloadTasks } from "../workloads/taskFit";
 import { listNeeds, workloads } from "../workloads/workload";
 import { type BalancerAccess, findAddressPeers, planBalancerAccess } from "./balancerAccess";
@@ -107,8 +109,8 @@ export interface WorkPlan extends Work {
     readonly warnings: readonly Issue[];
     /** Warnings about example values in the files of apps, jobs and scripts. Only `check` shows them. */
     readonly placeholders: readonly Issue[];
-    /** A line for each piece of data that no backup covers. Only `check` shows them. */
-    readonly unsavedData: readonly string[];
+    /** Warnings about what no backup covers. They concern the whole site, but only its work tells all its data. */
+    readonly backupGaps: readonly Issue[];
     readonly summary: WorkSummary;
 }
 
@@ -246,6 +248,28 @@ export function listAllWork(work: WorkPlan): Work {
     return { items: parts.flatMap((part) => part?.items ?? []), jobs: parts.flatMap((part) => part?.jobs ?? []) };
 }
 
+const withJobs = (items: readonly CheckedItem[], jobs: readonly CheckedJobItem[]) => [
+    ...items,
+    ...jobs.map((job) => ({ ...job, kind: "job" as const })),
+];
+
+/** What the apps and jobs in these files keep on agents. {@link planWork} reports their faults. */
+export function findAppData(
+    site: SiteConfig,
+    plan: SitePlan,
+    files: readonly SourceFile[],
+    config: WorkSources["config"],
+): DataConfig[] {
+    const values = { config, hasSecret: () => true, secretMark };
+    const read = readDefinitions(files, values, marathonFlags(site, mergeGroups(site, [])).facts);
+    const definitions = read.definitions.filter(({ definition }) => JSON.stringify(definition).includes('"volumes"'));
+    if (definitions.length === 0) return [];
+    const agents = agentCapacities(site, plan, planReservations(site, plan, expandRanges).reservations);
+    const [flags, ignored] = [marathonFlags(site, mergeGroups(site, read.groups)), new WorkReport()];
+    const items = checkItems(definitions, flags, agents, ignored, false);
+    return listAppData(plan, withJobs(items, checkJobItems(definitions, agents, ignored, false)), agents);
+}
+
 /**
  * @param expand names of hosts out of ranges such as `w[1-3]`
  * @returns the plan, or every fault at once
@@ -310,15 +334,15 @@ export function planWork(
         ...checkServer(site, "marathon", "app", items.length),
         ...checkServer(site, "metronome", "job", jobs.length),
         ...checkHandOver(site, items),
+        ...checkSharedFolder(site),
         ...windowIssues,
     );
     const issues = omitIdleMisfits(site, report.issues, [...items, ...checkedJobs]);
     if (issues.length > 0) return { issues: files.sources.locate(issues) };
     const passwords = [site.marathon, site.metronome].flatMap((server) => server?.existing?.passwordSecret ?? []);
-    // Workloads list the data of their jobs themselves.
-    const ownJobs = checkedJobs
-        .filter(({ source }) => !ofWorkloads.some(([, own]) => own.some((one) => one.source === source)))
-        .map((job) => ({ ...job, kind: "job" as const }));
+    // Workloads list their data themselves.
+    const foreign = new Set(ofWorkloads.flatMap(([, own]) => own.map(({ source }) => source)));
+    const own = withJobs(items, checkedJobs).filter(({ source }) => !foreign.has(source));
     const texts = JSON.stringify([items.map(({ given }) => given), jobs]);
     return {
         work: {
@@ -346,7 +370,7 @@ export function planWork(
             secrets: [...new Set([...secretsIn(texts), ...passwords])].sort(),
             warnings: files.sources.locate(report.warnings),
             placeholders: files.sources.locate(files.definitions.flatMap(findDefinitionPlaceholders)),
-            unsavedData: listUnsavedData(site, plan, [...items, ...ownJobs], agents),
+            backupGaps: checkCoverage(site, listAppData(plan, own, agents)),
             summary: summarizeWork(items, checkedJobs),
         },
     };

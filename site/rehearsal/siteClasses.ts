@@ -121,9 +121,9 @@ const loadBalancer = keep(
 );
 
 /** The copy reads the original's store. Its plan has no timers, and its hosts and commands refuse to save. */
-const backup = keep("recipients to keep programs maxAgeHours", {
+const backup = keep("recipients to keep programs exclude maxAgeHours", {
     s3: keep("endpoint region"),
-    timer: keep("at to hostKeys healthTimeoutSec"),
+    timer: keep("at to access hostKeys healthTimeoutSec"),
     data: each(
         keep("app path volume workload hosts pool before user beforeTimeoutSec exclude at keep keepMonthly login"),
     ),

@@ -1,4 +1,5 @@
 /** Whoever changes a default adds a finder here, or to the workload. */
+import { findBackupDefaults } from "./backups";
 import type { Finder } from "./changedDefault";
 import { findFirewallChanges } from "./firewall";
 import { findMesosDefaults } from "./mesos";
@@ -8,6 +9,7 @@ import { findSharedUsers } from "./taskUsers";
 import { findTls } from "./tls";
 
 export const finders: readonly Finder[] = [
+    findBackupDefaults,
     // One for each file of this folder.
     findMesosDefaults,
     findServerDefaults,

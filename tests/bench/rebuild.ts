@@ -1,6 +1,6 @@
 /** A rebuild with the data, against a first `up` plus a plain `restic restore`. Three masters, two agents, and a store behind SSH. */
 import { execFileSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freshHosts, removeLab, seed, settings, stackText, UP } from "./lab.mjs";
 import { judge, measure, type Measured, note, type PartResult, project, projectDir, round } from "./lib.mjs";
@@ -17,11 +17,10 @@ const on = (host: number, command: string): Promise<Measured> =>
 const ownMiB = ({ kinds }: Measured): number =>
     ["node, other", "program", "plugin mesos"].reduce((sum, kind) => sum + (kinds[kind]?.peakMiB ?? NaN), 0);
 
-async function declareSite(recipient: string): Promise<string> {
+function declareSite(recipient: string): string {
     const to = `ssh://root@${settings.net}.${10 + STORE}/srv/store`;
-    const hostKeys = [(await on(STORE, "cut -d' ' -f1,2 /etc/ssh/ssh_host_ed25519_key.pub")).output.trim()];
     const data = { bulk: { path: DATA, hosts: [`${settings.prefix}${AGENT}`] } };
-    const backup = JSON.stringify({ recipients: [recipient], to, timer: { to, hostKeys }, data });
+    const backup = JSON.stringify({ recipients: [recipient], to, data });
     return `${stackText(10).replace(/^ {6}relval:\n( {8}.*\n)+/m, "")}    backup: ${backup}\n`;
 }
 
@@ -37,15 +36,11 @@ function restoreWithRestic(): Promise<Measured> {
 async function measureRebuilds(): Promise<PartResult> {
     await freshHosts();
     const identity = execFileSync("age-keygen", { encoding: "utf8", stdio: "pipe" });
-    const { dir, env } = await project("rebuild", { lab: await declareSite(/age1\w+/.exec(identity)?.[0] ?? "") });
+    const { dir, env } = await project("rebuild", { lab: declareSite(/age1\w+/.exec(identity)?.[0] ?? "") });
     writeFileSync(join(dir, "age.key"), identity);
     const [command, options] = [join(projectDir, "bin", "pulumi-mesos.js"), { cwd: dir, env }];
     const run = (line: string): Promise<Measured> =>
         measure("node", [command, ...line.split(" "), "-s", "lab"], options);
-    execFileSync("node", [command, "config", "set", "-s", "lab", "--secret", "backup-key"], {
-        ...options,
-        input: readFileSync(settings.key),
-    });
     const first = await measure("node", [command, ...UP], options);
     const digest = async (): Promise<string> => (await on(AGENT, `cat ${DATA}/* | cksum`)).output;
 

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { startScript } from "../support/engineScript";
-import { Stack } from "./stack";
+import { LAB, Stack } from "./stack";
 
 let stack: Stack;
 let key: string;
@@ -83,4 +83,27 @@ describe("when the stack is lost", () => {
         expect(listFiles()).toBe(before);
         environment.restore();
     });
+});
+
+test("a run with only a restore's targets gives a host its key and the store's host keys, and the next completes the site", () => {
+    const lab = Stack.deployedLab();
+    try {
+        const data = { notes: { path: "/srv/notes", hosts: ["bm4"] } };
+        const backup = { recipients: [`age1${"q".repeat(58)}`], to: "ssh://keeper@store.test/srv", data };
+        lab.declare({ ...LAB, backup });
+        const targets = [
+            "pulumi-mesos:*:*::**",
+            "GeneratedSecret::backup-*",
+            "mesos:index:BackupAccess::*",
+            "HostConfig::data-backup-bm4",
+        ];
+        lab.deploy(...targets.map((target) => `--target=**${target}`));
+        const readFile = (end: string): string => lab.readFile("bm4", `/etc/pulumi-mesos/data-backup/notes.${end}`);
+        expect(readFile("known_hosts")).toBe("store.test ssh-ed25519 AAAA\n");
+        const [, , secretLine = ""] = readFile("id").split("\n");
+        expect(lab.deploy() + lab.readState()).not.toContain(secretLine);
+        expect(lab.preview("--refresh", "--expect-no-changes")).toMatchObject({ ok: true });
+    } finally {
+        lab.remove();
+    }
 });

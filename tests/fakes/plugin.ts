@@ -14,6 +14,7 @@ import { listRefreshed } from "../../provider/functions/listRefreshed";
 import { settleRemovals } from "../../provider/functions/settleRemovals";
 import type { HostJob } from "../../provider/host/change";
 import type { FileState, HostRequest, Observation } from "../../provider/host/inspect";
+import { backupAccessType } from "../../provider/resources/backupAccess";
 import { certificateType } from "../../provider/resources/certificate";
 import { certificateAuthorityType } from "../../provider/resources/certificateAuthority";
 import { cloudProjectType } from "../../provider/resources/cloudProject";
@@ -308,6 +309,7 @@ const server = new ProviderServer({
     version: "0.0.0",
     types: {
         HostConfig: hostConfigType(dependencies, readStatus),
+        BackupAccess: backupAccessType(() => Promise.resolve({ isCurrent: true, hostKeys: ["ssh-ed25519 AAAA"] })),
         Certificate: certificateType(() => Promise.resolve("192.0.2.1"), clock),
         CertificateAuthority: certificateAuthorityType(clock),
         GeneratedSecret: generatedSecretType(clients.ssh),

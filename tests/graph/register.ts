@@ -99,6 +99,7 @@ async function registerHere(
                     Object.defineProperties(resource, relatives.get(`${type} ${name}`) ?? {}) as Registered,
                 );
                 const made: Record<string, Record<string, unknown>> = {
+                    "mesos:index:BackupAccess": { hostKeys: ["ssh-ed25519 AAAA"] },
                     "mesos:index:Certificate": { certificate: `certificate-of-${name}`, key: `key-of-${name}` },
                     "mesos:index:CertificateAuthority": {
                         certificate: "the authority",

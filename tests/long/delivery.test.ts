@@ -3,9 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { addBuilds, awaitMirror, built, placeUpstream, STORE, storeStatus, UPSTREAM } from "../e2e/support/builds";
 import { addressOf, AGENTS, lab, on, powerOn, QUORUM } from "../e2e/support/hosts";
-import { LAB } from "../e2e/support/places";
 import { setUpStore } from "../e2e/support/shop";
-import { declare, preview, setSecret, type Site, up, upAtOnce } from "../e2e/support/stack";
+import { declare, preview, type Site, up, upAtOnce } from "../e2e/support/stack";
 import { eventually } from "../e2e/support/steps";
 import { mustVerb, tryVerb } from "../e2e/support/verbs";
 import { addWork, campaign, leader, MANAGERS, workersOf } from "../e2e/support/workqueue";
@@ -162,10 +161,9 @@ const awaitLatest = (tag: string): Promise<true> =>
     });
 
 test("the store's host is lost after a withdrawal that no backup has, and the withdrawn tag stays away", async () => {
-    const backup = await setUpStore({ builds: { workload: "builds" } });
+    const backup = await setUpStore();
     const deployOn = async (host: string): Promise<string> => {
         declare((site) => addChain(site, host, backup));
-        await setSecret("backup-key", readFileSync(join(LAB, "id_ed25519"), "utf8"));
         return upAtOnce();
     };
     await deployOn(STORE);

@@ -71,7 +71,7 @@ async function declareSite(): Promise<void> {
             pools: { el: { ...site.pools["build"], hosts: [WORKER], distribution: dnf } },
             marathon: { members: [SERVER], image: { ...image, loginSecret: "e2e-login" } },
             metronome: { members: [SERVER], packageFile: describeFile(METRONOME), program, principal: "marathon" },
-            backup: { recipients: readFileSync(KEY, "utf8").match(/age1\w+/g), to: STORE, programs: true },
+            backup: { recipients: readFileSync(KEY, "utf8").match(/age1\w+/g), to: STORE },
             apps: ["e2e-apps"],
             jobs: ["e2e-jobs"],
         }),

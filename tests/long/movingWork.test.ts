@@ -1,12 +1,9 @@
 /** A production and the build store move from a live host and from a dead one, which then returns. The tests build on each other. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { schedulerSource } from "../../lab/schedulers";
 import type { Status } from "../../workloads/campaigns/program/api";
 import { addressOf, AGENTS, lab, on, powerOn, QUORUM, tryOn } from "../e2e/support/hosts";
-import { LAB } from "../e2e/support/places";
 import { setUpStore } from "../e2e/support/shop";
-import { declare, failingUp, preview, refusedPreview, setSecret, up, upAtOnce } from "../e2e/support/stack";
+import { declare, failingUp, preview, refusedPreview, up, upAtOnce } from "../e2e/support/stack";
 import { eventually } from "../e2e/support/steps";
 import { mustVerb, tryVerb } from "../e2e/support/verbs";
 import { addWork } from "../e2e/support/workqueue";
@@ -20,7 +17,7 @@ const JOBS = 10_000;
 
 let backup: object;
 
-async function declareOn(host: string, isSaved = true): Promise<void> {
+function declareOn(host: string, isSaved = true): void {
     declare((site) => {
         addWork(site, 0, 3);
         const { workQueue } = site["workloads"] as { workQueue: object };
@@ -48,10 +45,9 @@ async function declareOn(host: string, isSaved = true): Promise<void> {
                 builds,
                 productions: { pilot },
             },
-            backup: isSaved ? backup : { ...backup, data: { builds: { workload: "builds" } } },
+            backup: isSaved ? backup : { ...backup, data: {}, exclude: ["productions"] },
         });
     });
-    await setSecret("backup-key", readFileSync(join(LAB, "id_ed25519"), "utf8"));
 }
 
 const waitForJobs = (host: string, least: number): Promise<Status> =>
@@ -72,8 +68,8 @@ const isActive = async (host: string): Promise<boolean> =>
     (await tryOn(host, `systemctl -q is-active ${UNIT}`)).code === 0;
 
 test("from a live host, the data comes along and its backups go on", async () => {
-    backup = await setUpStore({ mc: { workload: "productions" }, builds: { workload: "builds" } });
-    await declareOn(FIRST);
+    backup = await setUpStore({ mc: { workload: "productions" } });
+    declareOn(FIRST);
     await upAtOnce();
     await waitForJobs(FIRST, 3);
     await on(FIRST, `echo saved >${STORE_DIR}/note`);
@@ -82,7 +78,7 @@ test("from a live host, the data comes along and its backups go on", async () =>
     await on(FIRST, `echo unsaved >>${STORE_DIR}/note`);
     const before = await readResults(FIRST);
 
-    await declareOn(SECOND);
+    declareOn(SECOND);
     expect(await preview()).toContain(`is copied from ${FIRST} to ${SECOND}`);
     expect(await upAtOnce()).not.toContain("was scaled");
     expect(await readResults(SECOND)).toEqual(expect.arrayContaining(before));
@@ -107,11 +103,11 @@ test("from a dead host, it comes from the last snapshot, and never starts empty 
     for (const field of ["productions.pilot", "builds.store"])
         expect(text).toContain(`name another host in \`workloads.${field}.host\``);
 
-    await declareOn(THIRD, false);
+    declareOn(THIRD, false);
     expect(await refusedPreview()).toContain(`lab:empty:productions.pilot@${THIRD}`);
     expect(await failingUp()).toContain("would start empty");
 
-    await declareOn(THIRD);
+    declareOn(THIRD);
     expect(await preview()).toMatch(new RegExp(`${SECOND} does not answer, so ${THIRD} gets its snapshot of 20.* ago`));
     expect(await upAtOnce()).toMatch(new RegExp(`${SECOND}: the removal of .*pilot stays pending`));
     expect(await readResults(THIRD)).toEqual(expect.arrayContaining(saved));

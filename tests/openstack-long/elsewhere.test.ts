@@ -1,5 +1,4 @@
 /** A hybrid site with a real PostgreSQL loses its project and its state, and is rebuilt in another. The tests build on each other. */
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { schedulerSource } from "../../lab/schedulers";
 import { copyDir, ROOT } from "../e2e/support/places";
@@ -10,7 +9,7 @@ import { removeDefinitions, write } from "../e2e/support/work";
 import { emptyProjects, holdings, openstack } from "../openstack/support/cloud";
 import { openSession, type Session } from "../openstack/support/mishaps";
 import { addressOf, AGENTS, healthy, on } from "../openstack/support/site";
-import { hybrid, HYBRID, newKey } from "../openstack/support/stack";
+import { hybrid, newKey } from "../openstack/support/stack";
 
 const STORE = "hy2";
 const key = (): string => join(copyDir(), "elsewhere.key");
@@ -64,12 +63,10 @@ afterAll(async () => {
 
 test("the site is deployed and backed up", async () => {
     const to = `ssh://root@${addressOf(STORE)}/srv/store`;
-    const hostKeys = [(await on(STORE, "cut -d' ' -f1,2 /etc/ssh/ssh_host_ed25519_key.pub")).trim()];
-    backup = { recipients: [await newKey(key())], to, timer: { to, hostKeys }, data: { db: postgresData("vm1") } };
+    backup = { recipients: [await newKey(key())], to, data: { db: postgresData("vm1") } };
     write("apps", "db", postgresApp("vm1"));
     declareIn("lab-one");
     await hybrid.init();
-    await hybrid.setSecret("backup-key", readFileSync(join(HYBRID, "id_ed25519"), "utf8"));
     await hybrid.up();
     survivorId = await findSurvivorId();
     await on("vm1", CREATE_ROWS);

@@ -1,4 +1,5 @@
 /** Security groups within Neutron's stock quotas. */
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { formatIssues, planSite } from "../../site";
 import { loadStack } from "../../site/load";
@@ -42,8 +43,7 @@ test("the model site's groups, rules and ports fit the stock quotas of two proje
     await model.init();
     for (const name of [
         "forge-token",
-        "backup-s3-access-key",
-        "backup-s3-secret-key",
+        ...(readFileSync(MODEL, "utf8").match(/backup-s3-[\w-]+/g) ?? []),
         "login-client-secret",
         "robot-certificate",
         "robot-key",

@@ -3,7 +3,6 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TaskList } from "../../clients/batch/types";
 import { addressOf, on } from "../e2e/support/hosts";
-import { LAB } from "../e2e/support/places";
 import { siteFetch } from "../e2e/support/siteFetch";
 import { eventually } from "../e2e/support/steps";
 import { canMakeHosts, makeFolder, mesos, pack, PREFIX, run } from "./support/installed";
@@ -71,8 +70,7 @@ const listTasks = (...args: string[]) => (JSON.parse(verb("tasks", "minbias", "-
         ];
         const timer = { to: `ssh://root@${addressOf(store)}/srv/store`, hostKeys };
         const backup = { recipients, to: "backups", timer, data: { mc: { workload: "productions.minbias" } } };
-        edit("Pulumi.lab.yaml", "    workloads:", `    backup: ${JSON.stringify(backup)}\n    workloads:`);
-        run(site, "sh", "-c", `npx pulumi-mesos config set -s lab --secret backup-key <${join(LAB, "id_ed25519")}`);
+        edit("Pulumi.lab.yaml", "backup: false", `backup: ${JSON.stringify(backup)}`);
         up();
         verb("backup");
         const readLogs = () =>

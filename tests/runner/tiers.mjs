@@ -121,6 +121,7 @@ async function withPrograms(run, work) {
         ensurePackages([
             { command: "age", package: "age" },
             { command: "restic", package: "restic" },
+            { file: "/usr/lib/openssh/sftp-server", package: "openssh-sftp-server" },
         ]),
     );
     await tryToPrepare("the tests of the load balancer", () =>

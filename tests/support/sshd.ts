@@ -11,7 +11,7 @@ export const sshdProgram = process.env["PULUMI_MESOS_SSHD"] ?? "/usr/sbin/sshd";
 const START = 'mount --bind passwd /etc/passwd && exec unshare --map-user=1000 --map-group=1000 "$0" -i -e -f config';
 
 /** The default key exchange takes most of a login's time. */
-const CONFIG = "AuthorizedKeysFile id.pub\nStrictModes no\nKexAlgorithms curve25519-sha256";
+const CONFIG = "AuthorizedKeysFile id.pub .ssh/authorized_keys\nStrictModes no\nKexAlgorithms curve25519-sha256";
 
 export const hasSshd = existsSync(sshdProgram) && spawnSync("unshare", ["-rm", "true"]).status === 0;
 

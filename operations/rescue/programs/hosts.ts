@@ -3,6 +3,7 @@ import { RUN_FIRST_LINE } from "../../../clients/ssh/python";
 import { firstLine } from "../../../common/errors";
 import { groupBy } from "../../../common/groupBy";
 import { readLibrary, toPython } from "../../../provider/host/library";
+import { isInstalled } from "../../../provider/host/inspect";
 import { schedulerArtifact } from "../../../site/plan/schedulerInstall";
 import type { Artifact, HostSpec, ManagedPackage } from "../../../site/plan/types";
 import { COPY_SEC, runOnEach, runPython } from "../hosts";
@@ -56,6 +57,17 @@ function listPlanned({ site }: RescueSite, specs: readonly HostSpec[]): PlannedP
         const found = packages.find((one) => (one.provides ?? one.name) === name);
         return found === undefined ? [] : [{ name, package: found }];
     });
+}
+
+/** Whether a copy is of the declared release, for whichever system. */
+export function isCopyOf(planned: PlannedProgram, kept: KeptProgram): boolean {
+    if (kept.name !== planned.name || kept.artifact !== planned.artifact?.sha256) return false;
+    const { package: wanted } = planned;
+    const packages = { [kept.package ?? ""]: kept.version ?? "" };
+    return (
+        wanted === undefined ||
+        (["apt", "dnf"] as const).some((packageManager) => isInstalled(wanted, { packages, packageManager }))
+    );
 }
 
 const HOSTS_PER_LOG_LINE = 500;

@@ -3,7 +3,7 @@ import { decryptWith, encryptFor } from "../../../clients/age";
 import type { BackupStore } from "../../../clients/backups/backupStore";
 import { manifestName } from "../../../clients/backups/location";
 import { firstLine, UserError } from "../../../common/errors";
-import { findExpired, type KeptProgram, parseManifest, sha256 } from "../manifest";
+import { findExpired, findLatest, type KeptProgram, parseManifest, sha256 } from "../manifest";
 
 const FILE = "program.age";
 
@@ -64,8 +64,11 @@ export async function readProgramIndex(store: BackupStore, cluster: string): Pro
     const folders = names.filter((name) => /^(.+)-program-[\da-f]{64}-[\da-f]{8}$/.exec(name)?.[1] === cluster);
     const backups = new Map<string, KeptProgram[]>();
     const errors: string[] = [];
-    // With none to keep, these are all of the cluster's backups.
-    for (const name of folders.length === 0 ? [] : findExpired(names, cluster, 0).reverse()) {
+    // With none to keep, these are all of the cluster's full backups. A later deployment may have added programs.
+    const readers = new Set(
+        [findLatest(names, cluster, "pulumi") ?? [], findExpired(names, cluster, 0).reverse()].flat(),
+    );
+    for (const name of folders.length === 0 ? [] : readers) {
         try {
             const text = String(await store.readFile(name, manifestName));
             const { programs = [] } = parseManifest(text, `${name}/${manifestName}`);

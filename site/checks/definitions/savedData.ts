@@ -1,17 +1,19 @@
-/** Compares `backup.data` with the data that apps, reservations and workloads keep. */
+/** Finds the data that apps and jobs keep, and compares all of the site's data with what its backups cover. */
+import { storeKindOf } from "../../../clients/backups/location";
 import { demandOfApp, demandOfJob, demandOfPod } from "../../../clients/marathon/definitions";
 import { isResident, volumesOf } from "../../../clients/marathon/definitions/defaults";
 import { allowsAgent, type Capacity } from "../../../clients/placement/agents";
+import { groupBy } from "../../../common/groupBy";
 import { type Issue, makeIssue } from "../../../common/issue";
 import { asObject, asString, objectsIn } from "../../../common/json";
 import { suggestName } from "../../../common/nearest";
 import { abbreviateList } from "../../../common/wording";
 import { formatPath } from "../../fieldPath";
-import { type DataSource, listDataSets } from "../../plan/dataSets";
-import { isBelow } from "../../plan/makeHostSpec";
+import { contains, describeData, isExcluded, listDataSets, listKnownData } from "../../plan/dataSets";
+import { listDataOnlyHosts, listTimerHosts } from "../../plan/storeAccess";
 import type { SitePlan } from "../../plan/types";
 import type { SiteConfig } from "../../schema";
-import { listNeeds } from "../../workloads/workload";
+import { type DataConfig, defaultEntry } from "../../schema/backup";
 import type { DeclaredItem, DeclaredJob } from "./work";
 
 type Item = DeclaredItem | (DeclaredJob & { readonly kind: "job" });
@@ -33,22 +35,8 @@ function listWrittenPaths({ kind, definition }: Item): string[] {
         .filter((path) => path.startsWith("/") && !NOT_DATA.test(path));
 }
 
-/** @returns a line for each piece of data that no backup covers */
-export function listUnsavedData(
-    site: SiteConfig,
-    plan: SitePlan,
-    items: readonly Item[],
-    agents: readonly Capacity[],
-): string[] {
-    const sets = listDataSets(site);
-    const describe = (title: string, hosts: readonly string[], covers: (source: DataSource) => boolean): string[] => {
-        const saved = new Set(sets.flatMap((set) => (covers(set.source) ? set.hosts : [])));
-        const others = hosts.filter((host) => !saved.has(host));
-        if (saved.size === 0) return [title];
-        return others.length === 0 ? [] : [`${title}, if it runs on ${abbreviateList(others).join(", ")}`];
-    };
-    const describePath = (app: string, path: string, hosts: readonly string[]): string[] =>
-        describe(`${path} of ${app}`, hosts, (source) => source.kind === "directory" && isBelow(path, source.path));
+/** @returns an entry for each app's volumes, and for each directory that apps or jobs write to, before those below it */
+export function listAppData(plan: SitePlan, items: readonly Item[], agents: readonly Capacity[]): DataConfig[] {
     const listHosts = ({ kind, definition, pools = [] }: Item): string[] => {
         const { constraints } = demandOf[kind](definition);
         const fitting = agents.filter((agent) => constraints.every((constraint) => allowsAgent(constraint, agent)));
@@ -57,32 +45,93 @@ export function listUnsavedData(
             .flatMap((pool) => (pools.includes(pool.name) ? pool.agents : []))
             .flatMap(({ host, service }) => ("hostname" in service && hostnames.has(service.hostname) ? host : []));
     };
-    const ofItems = items.flatMap((item) => {
-        const { id } = item.definition;
-        const hasVolumes = (source: DataSource): boolean => source.kind === "volumes" && source.app === id;
-        return [
-            ...(isResident(item.definition) ? describe(`the volumes of ${id}`, listHosts(item), hasVolumes) : []),
-            ...listWrittenPaths(item).flatMap((path) => describePath(id, path, listHosts(item))),
-        ];
+    const uses = items.flatMap((item) =>
+        listWrittenPaths(item).map((path) => ({ path: path.replace(/(?<=.)\/+$/, ""), item })),
+    );
+    const directories = [...groupBy(uses, ({ path }) => path)].sort(([a], [b]) => (a < b ? -1 : 1));
+    return [
+        ...items
+            .filter(({ definition }) => isResident(definition))
+            .map((item) => defaultEntry({ app: item.definition.id, hosts: listHosts(item) })),
+        ...directories.map(([path, users]) =>
+            defaultEntry({
+                path,
+                app: users.find(({ item }) => item.kind !== "job")?.item.definition.id,
+                hosts: [...new Set(users.flatMap(({ item }) => listHosts(item)))],
+            }),
+        ),
+    ];
+}
+
+/** @returns each piece of data that no backup covers, and that the file does not leave out */
+export function listUnsavedData(site: SiteConfig, appData?: readonly DataConfig[]): string[] {
+    const sets = listDataSets(site);
+    return listKnownData(site, appData).flatMap((data) => {
+        if (isExcluded(site, data)) return [];
+        const saved = new Set(sets.flatMap(({ source, hosts }) => (contains(source, data.source) ? hosts : [])));
+        const others = data.hosts.filter((host) => !saved.has(host));
+        if (others.length === data.hosts.length) return describeData(data);
+        return others.length === 0 ? [] : `${describeData(data)} on ${abbreviateList(others).join(", ")}`;
     });
-    const reserved = Object.values(site.reservations)
-        .flatMap(({ volumes }) => Object.keys(volumes))
-        .flatMap((id) => describe(`the reserved volume ${id}`, [], (source) => "id" in source && source.id === id));
-    const ofWorkloads = listNeeds(site, "data").flatMap(({ app, section, name, path, host }) => {
-        if (app !== undefined) return describePath(app, path, [host]);
-        const isSaved = sets.some(
-            ({ hosts, source }) => hosts.includes(host) && source.kind === "directory" && isBelow(path, source.path),
+}
+
+const STORES = "ssh://USER@HOST/FOLDER or s3://BUCKET/FOLDER";
+
+/** Warns of whatever a lost disk would take with it. */
+export function checkCoverage(site: SiteConfig, appData: readonly DataConfig[]): Issue[] {
+    const { backup, declinesBackup, rehearsal } = site;
+    if (declinesBackup === true || rehearsal !== undefined) return [];
+    const unsaved = listUnsavedData(site, appData);
+    if (backup === undefined) {
+        // Such as a team's stack of apps.
+        if (listTimerHosts(site).length === 0 && (unsaved.length === 0 || Object.keys(site.hosts).length === 0))
+            return [];
+        const fix = `add backup: {recipients: [KEY], to: ssh://USER@HOST/FOLDER} (docs/runbooks/backup.md), or \`backup: false\` if that is meant`;
+        return [makeIssue("BACKUP_NONE", "backup", "is not declared, so nothing is backed up", { fix })];
+    }
+    const known = listKnownData(site, appData).flatMap(({ name, key }) => [key, name]);
+    const unknown = backup.exclude
+        .filter((name) => name !== "*" && !known.includes(name))
+        .map((value) =>
+            makeIssue("BACKUP_DATA_NAME", "backup.exclude", "the site has no such data", {
+                value,
+                allowed: [...new Set(known)].join(", ") || undefined,
+                fix: suggestName(value, known) ?? "remove it",
+            }),
         );
-        return isSaved ? [] : `${path} of ${[section, name].join(".")}`;
-    });
-    return [...new Set([...ofItems, ...reserved, ...ofWorkloads])];
+    if (unsaved.length === 0) return unknown;
+    const remedy =
+        backup.timer === undefined
+            ? `the hosts save their data only to a store that they can reach: set \`backup.to\` to ${STORES}`
+            : "give it an entry in `backup.data`, on hosts of a pool without `autoscale` (docs/runbooks/data.md)";
+    const fix = `${remedy}; or list its name in \`backup.exclude\``;
+    return [...unknown, makeIssue("BACKUP_UNSAVED", "backup", `does not cover ${unsaved.join("; ")}`, { fix })];
+}
+
+/** Root on a host can delete whatever it has mounted. Only deployments are refused, so that old backups can be read. */
+export function checkSharedFolder(site: SiteConfig): Issue[] {
+    const timer = site.backup?.timer;
+    if (timer?.access !== "perHost" || storeKindOf(timer.to) !== "folder" || site.rehearsal !== undefined) return [];
+    const hosts = abbreviateList(listDataOnlyHosts(site)).join(", ");
+    if (hosts === "") return [];
+    return [
+        makeIssue(
+            "BACKUP_SHARED",
+            "backup.timer.to",
+            `${hosts} would save data to this folder, and could delete every backup in it`,
+            {
+                value: timer.to,
+                fix: "use ssh://USER@HOST/FOLDER of the machine that has the folder; to accept the risk, add `access: shared`",
+            },
+        ),
+    ];
 }
 
 /** Warnings only: a program or another client of Marathon may declare the app. */
 export function checkSavedApps(site: SiteConfig, items: readonly Item[]): Issue[] {
     const ids = items.map(({ definition }) => definition.id);
-    return listDataSets(site).flatMap(({ key, config: { app }, source }) => {
-        if (app === undefined || site.apps.length === 0) return [];
+    return listDataSets(site).flatMap(({ key, config: { app }, source, isImplied }) => {
+        if (app === undefined || isImplied || site.apps.length === 0) return [];
         const path = formatPath(["backup", "data", key, "app"]);
         const item = items.find(({ definition }) => definition.id === app);
         if (item === undefined)

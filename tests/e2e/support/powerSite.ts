@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parseDocument, stringify } from "yaml";
 import { schedulerSource } from "../../../lab/schedulers";
 import { placeUpstream, UPSTREAM } from "./builds";
-import { addressOf, lab, on, PREFIX } from "./hosts";
+import { addressOf, lab, PREFIX } from "./hosts";
 import { copyDir, LAB } from "./places";
 import { Running } from "./processes";
 import { setUpBackups } from "./rebuild";
@@ -191,14 +191,12 @@ export async function createHosts(): Promise<void> {
 export async function declareSite(): Promise<void> {
     await placeUpstream(VICTIM);
     const to = `ssh://root@${addressOf(HEAD)}/srv/store`;
-    const hostKey = await on(HEAD, "mkdir -p /srv/store; cut -d' ' -f1,2 /etc/ssh/ssh_host_ed25519_key.pub");
     const data = { files: { path: "/data/files", hosts: [VICTIM] } };
-    const backup = { ...(await setUpBackups()), to, timer: { to, hostKeys: [hostKey.trim()] }, data };
+    const backup = { ...(await setUpBackups()), to, data };
     write("apps", "db", database);
     writeFileSync(
         stackFile(),
         stringify({ config: { "pulumi-mesos:site": describeSite(backup) } }, { aliasDuplicateObjects: false }),
     );
     await run("stack init");
-    await run("config set --secret backup-key", 0, readFileSync(join(LAB, "id_ed25519"), "utf8"));
 }

@@ -50,16 +50,14 @@ export async function install(...hosts: string[]): Promise<void> {
 }
 
 /** @returns the section `backup` */
-export async function setUpStore(data: object): Promise<object> {
+export async function setUpStore(data?: object): Promise<object> {
     await install(STORE);
     await on(STORE, "mkdir /srv/store; mount -t tmpfs -o size=100M store /srv/store");
     const to = `ssh://root@${addressOf(STORE)}/srv/store`;
-    const hostKeys = [(await on(STORE, "cut -d' ' -f1,2 /etc/ssh/ssh_host_ed25519_key.pub")).trim()];
-    return { ...(await setUpBackups()), to, timer: { to, hostKeys }, data };
+    return { ...(await setUpBackups()), to, data };
 }
 
 export async function createShop(): Promise<void> {
     await run("shop", "stack init");
-    await run("shop", "config set --secret backup-key", 0, readFileSync(join(LAB, "id_ed25519"), "utf8"));
     await run("shop", UP);
 }

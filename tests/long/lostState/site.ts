@@ -41,7 +41,6 @@ function declareSite(): void {
                 keep: 2,
                 to: BUCKET,
                 s3: { endpoint: s3.endpoint },
-                timer: { at: ["02:30"], to: BUCKET },
             },
         });
     });

@@ -93,7 +93,7 @@ const init = (options: string) =>
         "new",
         "-C",
         folder,
-        ...`--cloud mine --host-keys keys --admins 10.9.0.0/16 --system debian12 --user root --key key ${options}`
+        ...`--cloud mine --host-keys keys --admins 10.9.0.0/16 --system debian12 --user root --key key --backups none ${options}`
             .trim()
             .split(" "),
     );

@@ -114,6 +114,13 @@ function unknownSettings({ text }: Document): string[] {
                 (validate.errors ?? [])
                     // An example shows a part, and "…" where the rest is the reader's.
                     .filter(({ keyword }) => !["required", "anyOf", "oneOf", "if"].includes(keyword))
+                    // The other variant of a field that may also be `false`.
+                    .filter(
+                        ({ schemaPath, data }) =>
+                            !/\/anyOf\/0\/(type|const)$/.test(schemaPath) ||
+                            typeof data !== "object" ||
+                            !/backup/.test(schemaPath),
+                    )
                     .filter(
                         ({ params, data }) =>
                             !JSON.stringify([params, typeof data === "string" ? data : ""]).includes("…"),

@@ -10,7 +10,7 @@ const listFiles = (folder: string, pattern: RegExp): string[] =>
 
 /** Fields with a default that say what a site has and where, not how it behaves. */
 const DESCRIPTIVE = new Set(
-    `address admins agents apps attributes bastion ca candidates certificates cidr cloud commander container
+    `address admins agents apps attributes backup bastion ca candidates certificates cidr cloud commander container
     containerPath data dataDir dir distribution domain environment exclude extension extraNetworks files filesystem flavour
     folder frameworks from generations groups homesDir hostNetworks hosts httpPort id jobs key keyPair knownHostsFile labels
     login min mount name names network networks package packages pools port principal privateKeyFile productions program
@@ -22,6 +22,7 @@ const DESCRIPTIVE = new Set(
 
 /** The tests' own code has these names too: for its waits, its requests and other servers. */
 const AMBIGUOUS = new Set([
+    "access",
     "addressGroups",
     "timeoutSec",
     "failoverTimeoutSec",

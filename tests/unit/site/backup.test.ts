@@ -14,8 +14,8 @@ test("every ZooKeeper host and master has the timer, its settings, and a key tha
         parts: [{ part: "zookeeper" }, { part: "registry", address: "10.0.0.1" }],
     });
     expect(textOf(backups, "/etc/pulumi-mesos/backup/known_hosts")).toBe("[10.0.0.9]:2222 ssh-ed25519 AAAAC3Nza\n");
-    expect(backups[0]?.files["/etc/pulumi-mesos/backup/id"]).toMatchObject({ mode: "0600", secrets: ["backup-key"] });
-    expect(secrets).toContainEqual({ name: "backup-key", length: 0, given: true });
+    expect(backups[0]?.files["/etc/pulumi-mesos/backup/id"]).toMatchObject({ mode: "0600", secrets: ["backup-keys"] });
+    expect(secrets.filter(({ name }) => name.startsWith("backup"))).toEqual([{ name: "backup-keys", length: 40 }]);
     expect(textOf(backups, "/etc/systemd/system/mesos-backup.timer")).toContain(
         "OnCalendar=*-*-* 02:30:00\nOnCalendar=*-*-* 14:30:00\n",
     );
@@ -60,18 +60,20 @@ test("refuses an S3 store that no backup uses", () => {
     expect(faults.map(({ code, path }) => `${code} ${path}`)).toContain("BACKUP_S3 backup.s3");
 });
 
-test("without a timer, hosts get no files", () => {
+test("with a folder of this machine, hosts get no files", () => {
     expect(planOf(changed({ backup: { recipients: [recipient] } })).backups).toEqual([]);
 });
 
 test.each<[string, object, string]>([
-    ["a target whose keys nobody knows", { ...target, hostKeys: [] }, "BACKUP_HOST_KEYS backup.timer.hostKeys"],
+    ["a target whose keys nobody knows", { access: "shared" }, "BACKUP_HOST_KEYS backup.timer.hostKeys"],
     ["keys of a folder", { to: "/mnt/b", hostKeys: target.hostKeys }, "BACKUP_HOST_KEYS backup.timer.hostKeys"],
     [
         "a line of known_hosts as it is",
         { ...target, hostKeys: ["10.0.0.9 ssh-ed25519 AAAA"] },
         "FORMAT backup.timer.hostKeys[0]",
     ],
+    ["a time that is no list", { at: "02:30" }, "TYPE backup.timer.at"],
+    ["a misspelt field", { acess: "shared" }, "KEY_UNKNOWN backup.timer.acess"],
     ["no time of day", { ...target, at: ["24:00"] }, "FORMAT backup.timer.at[0]"],
     ["a relative folder", { to: "backups" }, "FORMAT backup.timer.to"],
     ["a bucket of nobody knows which store", { to: "s3://bucket/folder" }, "BACKUP_S3 backup.s3"],

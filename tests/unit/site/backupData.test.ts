@@ -4,8 +4,8 @@ import { formatIssues } from "../../../common/issue";
 import type { JsonObject } from "../../../common/json";
 import { planSite, planSiteWork } from "../../../site";
 import { countReruns } from "../../../site/deployed/setupSteps";
-import { listUnsavedData } from "../../../site/checks/definitions/savedData";
 import { loadStack } from "../../../site/load";
+import { listDataSets } from "../../../site/plan/dataSets";
 import { listServices } from "../../../site/plan/services";
 import { listAllWork } from "../../../site/plan/work";
 import { changed, faultsOf, planOf, type Tree, warningsOf } from "./sites";
@@ -64,7 +64,7 @@ test("a host gets only the secrets of its own data, and no generation renews the
     ]);
     expect(held).toEqual([
         ["bm5", "backup-key-mail", "backup-data-mail"],
-        ["bm4", "backup-key", "backup-data-pages"],
+        ["bm4", "backup-keys", "backup-data-pages"],
     ]);
     expect(plan.secrets).toContainEqual({ name: "backup-data-pages", length: 40 });
     expect(faultsOf(siteWith(data, { "secrets generations": { "backup-data-pages": 2 } }))).toMatchObject([
@@ -82,20 +82,15 @@ function planModelSite(changes: Tree) {
     return { ...planned, ...result };
 }
 
-test("check lists the data that no backup covers", () => {
-    expect(planModelSite({}).work.unsavedData).toEqual([]);
-    expect(planModelSite({ "backup data": undefined }).work.unsavedData).toEqual(
-        expect.arrayContaining(["/build/store of /builds/store"]),
-    );
-});
-
-test("the data of apps and jobs is listed too", () => {
-    const { site, plan } = planModelSite({});
-    const volumes = [{ containerPath: "/out", hostPath: "/srv/dumps", mode: "RW" }];
-    const job = { kind: "job" as const, source: "dump.json", definition: { id: "dump", run: { volumes } } };
-    expect(listUnsavedData(site, plan, [job], [])).toContain("/srv/dumps of dump");
-    const app = { kind: "app" as const, source: "db.json", definition: { id: "/db", container: { volumes } } };
-    expect(listUnsavedData(site, plan, [app], [])).toContain("/srv/dumps of /db");
+test("the model site saves all its data without naming it", () => {
+    expect(planModelSite({}).work.backupGaps).toEqual([]);
+    expect(listDataSets(planModelSite({}).site).map(({ name }) => name)).toEqual([
+        "analysis.heavy-flavour",
+        "analysis.jets",
+        "validations.physics",
+        "productions.minimum-bias",
+        "builds",
+    ]);
 });
 
 test("in a rehearsal of the model site, nothing acts by itself, and nothing is protected", () => {

@@ -24,7 +24,7 @@ test("the model site has two of whatever can have two, and backups of the rest",
 });
 
 test.each<[Tree, string]>([
-    [{ "backup data": undefined }, "alibuild03: workloads.builds.store; no backup has its data"],
+    [{ "backup exclude": ["builds"] }, "alibuild03: workloads.builds.store; no backup has its data"],
     [{ "marathon members": ["alimesos01"] }, "alimesos01: marathon; give it a second host"],
     [{ "masters members": ["alimesos01"] }, "alimesos01: masters; give it three members"],
 ])("a changed model has the line: %j %s", (changes, line) => {

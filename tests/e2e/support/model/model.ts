@@ -6,7 +6,7 @@ import { reservePort } from "../../../support/ports";
 import { type S3, startS3 } from "../../../support/s3";
 import { LAB } from "../places";
 import { declareModel, mesos } from "./modelStack";
-import { GATEWAY, PAGES_DOMAIN } from "./overlay";
+import { GATEWAY, MODEL_HOSTS, PAGES_DOMAIN, SPARE_HOSTS } from "./overlay";
 import { Person } from "./person";
 import {
     createHosts,
@@ -27,6 +27,12 @@ const GROUPS = {
     otto: ["cms-members"],
 };
 
+const listDataHosts = (hosts: Readonly<Record<keyof typeof SPARE_HOSTS, string>>): string[] => [
+    hosts.alibuild,
+    hosts.alirelval,
+    hosts.alimetal,
+];
+
 export class Model {
     public readonly forge = new PullForge();
     public s3!: S3;
@@ -37,8 +43,15 @@ export class Model {
     public get secrets(): Record<string, string> {
         return {
             "forge-token": this.forge.token,
-            "backup-s3-access-key": this.s3.accessKey,
-            "backup-s3-secret-key": this.s3.secretKey,
+            // The lab's store has one key.
+            ...Object.fromEntries(
+                ["", ...[MODEL_HOSTS, SPARE_HOSTS].flatMap(listDataHosts).map((host) => `-${host}`)].flatMap(
+                    (suffix) => [
+                        [`backup-s3-access-key${suffix}`, this.s3.accessKey],
+                        [`backup-s3-secret-key${suffix}`, this.s3.secretKey],
+                    ],
+                ),
+            ),
             "login-client-secret": this.clientSecret,
             "robot-certificate": read(scratch("robot.pem")),
             "robot-key": read(scratch("robot.key")),

@@ -7,11 +7,13 @@ import type { BackupStore } from "../../../../clients/backups/backupStore";
 import { openStore } from "../../../../clients/backups/store";
 import { backupName, sha256 } from "../../../../operations/rescue/manifest";
 import { keepPrograms, type KeptPrograms, removeUnusedPrograms } from "../../../../operations/backup/keepPrograms";
+import { backUpDeployed } from "../../../../operations/backup/stateBackup";
 import { checkPrograms, supplyPrograms } from "../../../../operations/restore/supplyPrograms";
 import { Progress } from "../../../../operations/rescue/progress";
 import type { RescueContext } from "../../../../operations/rescue/site";
 import { readLibrary, toPython } from "../../../../provider/host/library";
 import { planSite } from "../../../../site";
+import type { Deployed } from "../../../../stack/deploy/deploy";
 import { ForkedPython } from "../../../support/forkedPython";
 import { RECORDS_IN_FOLDER, runLibrary } from "../../../support/hostLibrary";
 import { hostTest } from "../../../support/hostTest";
@@ -24,6 +26,9 @@ jest.mock("../../../../operations/rescue/hosts", () => ({
     runPython: ({ host }: { host: string }, _verb: string, _arguments: string, { input }: { input: Buffer }) =>
         runLocally(host, input),
 }));
+
+jest.mock("../../../../stack/recordedSite", () => ({ readRecordedSites: () => Promise.resolve([]) }));
+jest.mock("../../../../stack/stackKey", () => ({ revealStack: () => Promise.resolve(undefined) }));
 
 const test = hostTest("python3", "age");
 const LIBRARY = readLibrary(["host_install", "host_programs"]);
@@ -62,7 +67,9 @@ function declareRelease(version: string, key = "key"): RescueContext {
     if (!existsSync(pathTo(key))) execFileSync("age-keygen", ["-o", pathTo(key)], { stdio: "ignore" });
     const recipients = readFileSync(pathTo(key), "utf8").match(/age1\w+/g);
     const distribution = { kind: "tarball", source, sha256: sha256(readFileSync(source)) };
-    const site = { ...planSite(changed({ distribution, backup: { recipients, programs: true } })), folder: dir };
+    const config = changed({ distribution, backup: { recipients, to: "store" } });
+    writeFileSync(pathTo("Pulumi.test.yaml"), JSON.stringify({ config: { "pulumi-mesos:site": config } }));
+    const site = { ...planSite(config), folder: dir };
     return { site, progress: new Progress((line) => (log += `${line}\n`)) } as RescueContext;
 }
 
@@ -131,6 +138,27 @@ describe("a program is stored once, restored, and removed with its last backup",
         store = openStore("s3://bucket/site", dir, { ...s3, region: "us-east-1" });
         await expectWholeLife().finally(() => s3.stop());
     });
+});
+
+test("a deployment stores the program, and asks the hosts again only for another release", async () => {
+    const location = { stack: "test", folder: dir, file: pathTo("Pulumi.test.yaml") };
+    const stack = { exportState: () => Promise.resolve(undefined) };
+    const deploy = async (id: string): Promise<string> => {
+        const stderr = jest.spyOn(process.stderr, "write").mockReturnValue(true);
+        const state = { text: "{}", resources: [{ urn: "site", id }] };
+        await backUpDeployed({ location, stack, state, hasSucceeded: true } as unknown as Deployed);
+        const text = stderr.mock.calls.join();
+        stderr.mockRestore();
+        return text;
+    };
+    await install(declareRelease("1"), "bm1");
+    expect(await deploy("first")).toContain("copied");
+    expect(await deploy("second")).toMatch(/^the state is backed up: \S+\n$/);
+    const next = declareRelease("2");
+    await install(next, "bm1");
+    await deploy("third");
+    await supply(next);
+    expect([await install(next, "bm2", false), await countCopies()]).toEqual(["2", 1]);
 });
 
 test("a program that no host has is a problem, unless an earlier backup has it", async () => {

@@ -167,7 +167,7 @@ def test_sparse_and_linked_files_fit_on_a_disk_like_their_own_and_the_password_i
 
 
 @pytest.mark.real
-@pytest.mark.parametrize("commit", ["c5ccdbd", "6d63fc8"])
+@pytest.mark.parametrize("commit", ["c5ccdbd", "6d63fc8", "c46d03b"])
 def test_a_released_store_opens_whole_and_its_host_continues_the_series(
     site: DataSite, real: None, commit: str
 ) -> None:

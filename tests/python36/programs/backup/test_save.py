@@ -257,6 +257,15 @@ def test_a_directory_that_should_have_files_must_not_be_empty(site: DataSite, ho
     assert host.list_snapshots() == snapshots
 
 
+def test_data_without_an_entry_may_be_empty_until_it_has_been_saved(site: DataSite) -> None:
+    host = site.deploy_one(mayBeEmpty=True)
+    assert (host.run("save"), host.record["error"]) == ("", "")
+    host.save("one")
+    shutil.rmtree(host.data)
+    with raises_failure("missing or empty"):
+        host.run("save")
+
+
 def test_one_of_several_hosts_may_never_have_had_files(site: DataSite) -> None:
     host = site.deploy("bm4", "bm5", before={"command": "exit 1", "timeoutSec": 60})[0]
     assert (host.run("save"), host.record["error"]) == ("", "")

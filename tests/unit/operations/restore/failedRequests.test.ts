@@ -98,7 +98,7 @@ function declareSite({ net, cloud }: (typeof PLACES)[Place]): RescueSite {
         frameworks: { marathon: { roles: ["services"], users: ["nobody"] } },
         marathon: { members: MARATHONS, package: { name: "marathon" } },
         apps: ["apps"],
-        backup: { recipients: [`age1${"q".repeat(58)}`], timer: { to: "/mnt/store" } },
+        backup: { recipients: [`age1${"q".repeat(58)}`], timer: { to: "/mnt/store" }, exclude: ["*"] },
     };
     const file = join(folder, `${net}-${cloud ?? "metal"}.yaml`);
     writeFileSync(file, JSON.stringify({ config: { "pulumi-mesos:site": site } }));

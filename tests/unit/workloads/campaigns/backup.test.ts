@@ -10,12 +10,12 @@ const withData = (data: object) =>
 function plan(data: object) {
     const result = withData(data);
     if ("issues" in result) throw new Error(JSON.stringify(result.issues));
-    return { ...result, unsaved: listUnsavedData(result.site, result.plan, [], []) };
+    return { ...result, unsaved: listUnsavedData(result.site) };
 }
 
-test("an entry names one campaign or all of a kind, and the others are listed as not covered", () => {
+test("an entry names one campaign or all of a kind, and the others are saved under their own names", () => {
     const mc = { workload: "productions.pilot" };
-    expect(plan({ mc }).unsaved).toEqual(["/var/lib/mesos-campaign/validation-pass1 of validations.pass1"]);
+    expect(listDataSets(plan({ mc }).site).map(({ name }) => name)).toEqual(["mc", "validations.pass1"]);
     const { site, unsaved } = plan({ mc, relval: { workload: "validations" } });
     expect([listDataSets(site).map(({ name }) => name), unsaved]).toEqual([["mc", "relval.pass1"], []]);
 });
