@@ -1,4 +1,4 @@
-"""Runs on an SSH store, and keeps a site's keys in the account's authorized_keys. Python 3.6. It is sent with each call."""
+"""Sent to an SSH store with each call, where it keeps a site's keys in the account's authorized_keys. Python 3.6."""
 
 import fcntl
 import glob
@@ -36,7 +36,8 @@ def replace_file(path: str, text: str) -> None:
 
 def format_line(grant: Json, gate: str, label: str) -> str:
     words = [sys.executable, "-IS", gate, grant["mode"], grant["folder"], grant["owner"]]
-    return f"restrict,command=\"{' '.join(map(shlex.quote, words))}\" {grant['key']} {label}"
+    command, key = " ".join(map(shlex.quote, words)), grant["key"]
+    return f'restrict,command="{command}" {key} {label}'
 
 
 def merge_lines(present: List[str], wanted: List[str], label: str) -> List[str]:

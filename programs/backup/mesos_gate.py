@@ -1,4 +1,4 @@
-"""Runs on an SSH store as the forced command of a host's key, and confines that key to the host's own backups. Python 3.6.
+"""The forced command of a host's key on an SSH store. It confines the key to the host's own backups. Python 3.6.
 
     mesos_gate.py MODE FOLDER OWNER
 

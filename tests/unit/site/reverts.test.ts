@@ -76,10 +76,11 @@ function listFields(schema: JsonSchema, value: unknown, path: readonly string[] 
 
 const isValid = (site: Tree): boolean => validateSite(site).issues.length === 0;
 
-/** @returns false if `check` refuses the site without the field, or with each of the values */
+/** @returns false if `check` or `up` refuses the site without the field, or with each of the values */
 function tryField(base: Tree, { path, schema, declared }: Field, start?: State): boolean {
     const site = withField(base, path, undefined);
-    if (!isValid(site)) return false;
+    // A released site cannot do without the lines that keep its defaults.
+    if (!isValid(site) || "issues" in planSite(site, () => start ?? [])) return false;
     const generated = fc.sample(valuesOf(schema, path, {}), { seed, numRuns: 6 });
     const values = [...new Set([declared, schema.default, ...generated, "/srv/other"])].filter(
         (value) => value !== undefined && isValid(withField(site, path, value)),
@@ -102,15 +103,18 @@ test.each(["analysis", "builds", "dds", "hybrid", "workloads"])("the fields of a
     search(readSite(`sites/Pulumi.${name}.yaml`)),
 );
 
-describe.each(["09ab702", "52f782f", "a66aec9", "d138a8f", "c5ccdbd", "6d63fc8", "c46d03b"])("the lab of %s", (commit) => {
-    const released = parseExport(readFileSync(join(TESTS, "released", commit, "lab/stack-export.json"), "utf8"));
-    const site = decide(readSite(`released/${commit}/lab/Pulumi.lab.yaml`), released);
+describe.each(["09ab702", "52f782f", "a66aec9", "d138a8f", "c5ccdbd", "6d63fc8", "c46d03b"])(
+    "the lab of %s",
+    (commit) => {
+        const released = parseExport(readFileSync(join(TESTS, "released", commit, "lab/stack-export.json"), "utf8"));
+        const site = decide(readSite(`released/${commit}/lab/Pulumi.lab.yaml`), released);
 
-    test("keeps its ports and users by the record alone, as after the loss of all hosts", () => {
-        const { result, state } = deploy(site, released);
-        const record = state.filter(({ type }) => type === SECRETS_TYPE);
-        expect(deploy(site, record).result).toEqual(result);
-    });
+        test("keeps its ports and users by the record alone, as after the loss of all hosts", () => {
+            const { result, state } = deploy(site, released);
+            const record = state.filter(({ type }) => type === SECRETS_TYPE);
+            expect(deploy(site, record).result).toEqual(result);
+        });
 
-    test("returns to its settings after a revert", () => search(site, released));
-});
+        test("returns to its settings after a revert", () => search(site, released));
+    },
+);

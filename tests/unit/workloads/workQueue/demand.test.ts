@@ -31,6 +31,7 @@ const workers = (count: number, project: string, { name }: Size, state: Worker["
         size: name,
         state,
         since: 0,
+        launchedMs: 0,
         canFinish: true,
     }));
 
