@@ -14,13 +14,13 @@ const FIRST_EPHEMERAL_PORT = 32_768;
 /** In /proc/net/tcp and tcp6: 127.0.0.0/8, also mapped to IPv6, and ::1. */
 const LOOPBACK = /^(0{16}FFFF0000)?\w{6}7F$|^0{24}01000000$/;
 
-/** The fixed TCP ports on which other hosts can reach a host. */
-export async function listeningPorts(host: string): Promise<number[]> {
+/** The TCP ports on which a host listens to other hosts. @param limit by default, only fixed ports count */
+export async function listeningPorts(host: string, limit = FIRST_EPHEMERAL_PORT): Promise<number[]> {
     const table = await on(host, "cat /proc/net/tcp /proc/net/tcp6 2>/dev/null; true");
     const ports = [...table.matchAll(/^ *\d+: (\w+):(\w+) \S+ 0A /gm)]
         .filter(([, address = ""]) => !LOOPBACK.test(address))
         .map(([, , port = ""]) => Number.parseInt(port, 16));
-    return [...new Set(ports)].filter((port) => port !== SSH_PORT && port < FIRST_EPHEMERAL_PORT);
+    return [...new Set(ports)].filter((port) => port !== SSH_PORT && port < limit);
 }
 
 /** Nothing listens on a port that the current stack file does not declare for its host. */

@@ -1,5 +1,5 @@
 /** Looking for secrets where they must not be, in every form in which they might stand there. */
-import { exportState } from "./stack";
+import { exportState, type StateResource } from "./stack";
 
 /** The three ways in which a text can stand in the middle of something in base64; the parts that its neighbours decide are cut. */
 export function base64Forms(text: string): string[] {
@@ -16,13 +16,24 @@ export function base64Forms(text: string): string[] {
 /** Every secret of the stack, by name. */
 export async function allSecrets(): Promise<Record<string, string>> {
     const { resources } = await exportState("--show-secrets");
-    const generated = resources.filter(({ type }) => type === "mesos:index:GeneratedSecret");
-    return Object.fromEntries(
-        generated.map(({ urn, outputs }) => {
-            const { plaintext } = outputs?.["value"] as { plaintext: string };
-            return [urn.split("::").pop() ?? "", JSON.parse(plaintext) as string];
-        }),
-    );
+    return readGeneratedSecrets(resources.filter(({ type }) => type === "mesos:index:GeneratedSecret"));
+}
+
+const SECRET_OUTPUTS: Readonly<Record<string, string>> = {
+    "mesos:index:GeneratedSecret": "value",
+    "mesos:index:Certificate": "key",
+    "mesos:index:CertificateAuthority": "key",
+};
+
+/** @param resources exported with their secrets. @returns the generated passwords and private keys, by name */
+export function readGeneratedSecrets(resources: readonly StateResource[]): Record<string, string> {
+    const entries = resources.flatMap(({ urn, type, outputs }) => {
+        const secret = outputs?.[SECRET_OUTPUTS[type] ?? ""] as { plaintext: string } | undefined;
+        return secret === undefined
+            ? []
+            : [[urn.split("::").pop() ?? "", JSON.parse(secret.plaintext) as string] as const];
+    });
+    return Object.fromEntries(entries);
 }
 
 /** All forms of all secrets, one a line: what `grep -F -f` takes. */

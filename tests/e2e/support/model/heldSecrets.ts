@@ -1,28 +1,15 @@
 /** All that an administrator of the model site knows. */
+import { readGeneratedSecrets } from "../secrets";
+import type { StateResource } from "../stack";
 import { hostOf, mesos } from "./modelStack";
 import { onHost } from "./surroundings";
-
-interface Resource {
-    readonly urn: string;
-    readonly type: string;
-    readonly outputs?: Record<string, unknown>;
-}
-
-const FIELDS: Readonly<Record<string, string>> = {
-    "mesos:index:GeneratedSecret": "value",
-    "mesos:index:Certificate": "key",
-    "mesos:index:CertificateAuthority": "key",
-};
 
 /** @param given by the stack's configuration. @returns these, the generated secrets and keys, and the jobs' grid proxy, by name */
 export async function readHeldSecrets(given: Readonly<Record<string, string>>): Promise<Record<string, string>> {
     const { deployment } = JSON.parse(await mesos("stack export --show-secrets")) as {
-        deployment: { resources: Resource[] };
+        deployment: { resources: StateResource[] };
     };
-    const generated = deployment.resources.flatMap(({ urn, type, outputs }) => {
-        const secret = outputs?.[FIELDS[type] ?? ""] as { plaintext: string } | undefined;
-        return secret === undefined ? [] : [[urn.split("::").pop() ?? "", JSON.parse(secret.plaintext) as string]];
-    });
+    const generated = Object.entries(readGeneratedSecrets(deployment.resources));
     const proxy = await onHost(
         hostOf("productions.minimum-bias"),
         "sed -n '/BEGIN.*PRIVATE/,/END/p' /etc/grid-security/proxy.pem",
