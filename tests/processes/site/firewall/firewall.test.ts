@@ -42,7 +42,8 @@ function planRules(host: string, changes: Tree = {}): string {
         "masters members": ["bm1"],
         frameworks: { marathon: { roles: ["services"] }, metronome: { roles: ["jobs"] } },
         marathon: { members: ["bm1"] },
-        metronome: { members: ["bm1"] },
+        // Only without TLS does it have a second port.
+        metronome: { members: ["bm1"], tls: false },
         loadBalancer: { hosts: ["bm1"] },
         discovery: { hosts: ["bm1"] },
         monitoring: { hosts: ["bm1"] },
