@@ -60,12 +60,17 @@ Hosts whose loss alone stops work:
 Secrets that cross the network in plain text:
   ZooKeeper's passwords, and the definitions of apps and jobs that are kept there; the clients in Mesos, Marathon and Metronome have no TLS
 
-open to everybody who can reach the hosts:
-  ZooKeeper 2181               passwords for writing, unless other clients already keep nodes there
-  ZooKeeper quorum 2888, 3888  certificates
-  master 5050                  passwords; TLS
-  agent 5051                   passwords; TLS
-  tasks 31000-32000            up to each task
+open to the site's hosts, administrators and clients:
+  ZooKeeper 2181         passwords for writing, unless other clients already keep nodes there
+  master 5050            passwords; TLS
+open to ZooKeeper's members:
+  ZooKeeper quorum 2888  certificates
+open to ZooKeeper's members and monitors:
+  ZooKeeper quorum 3888  certificates
+open to masters, monitors and administrators:
+  agent 5051             passwords; TLS
+open to the site's hosts and clients:
+  tasks 31000-32000      up to each task
 `,
         stderr: "",
     });
