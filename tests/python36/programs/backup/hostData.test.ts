@@ -34,9 +34,9 @@ beforeEach(() => {
 afterEach(() => rmSync(dir, { recursive: true }));
 
 /** The host bm4 saves the directory `data` as the entry `db`. */
-function deploy(entry: object = {}, site?: Tree): void {
+function deploy(entry: object = {}, site?: Tree, exclude?: string[]): void {
     const data = { db: { path: join(dir, "data"), hosts: ["bm4"], ...entry } };
-    const backup = { recipients: [shell("age-keygen -y key")], timer: { to: join(dir, "store") }, data };
+    const backup = { recipients: [shell("age-keygen -y key")], timer: { to: join(dir, "store") }, data, exclude };
     const result = planSite(changed({ backup }, site));
     if ("issues" in result) throw new Error(formatIssues(result.issues));
     deployed = result;
@@ -115,7 +115,7 @@ withRestic("a campaign is saved without its private files, and is stopped for it
     restic = "real";
     createQuickRepository(join(dir, REPOSITORY));
     const entry = { workload: "productions.pilot", path: undefined, hosts: undefined };
-    deploy(entry, siteWith({ [`${pilot} dir`]: join(dir, "data") }));
+    deploy(entry, siteWith({ [`${pilot} dir`]: join(dir, "data") }), ["validations.pass1"]);
     shell(`cd data; mkdir -p .private run-1/_incoming run-1/results; touch .private/proxy; cd run-1
         touch _record.sqlite _record.sqlite-wal _incoming/a _credential-0 _receipts.jsonl results/a`);
     await run("save");
