@@ -13,8 +13,15 @@ from mesos_series import Claims, read_mark, write_mark
 from mesos_stores import StoreError
 
 
+def renew_deployment(settings: Json) -> None:
+    """A move that is taken back finds its settings unchanged, and so older than the other host's claim."""
+    now = max(time.time(), os.stat(settings["file"]).st_mtime)
+    os.utime(settings["file"], (now, now))
+
+
 def take_over(settings: Json, former_host: str) -> None:
     """For files that are the directory's own. If the store is down, the next backup tells it."""
+    renew_deployment(settings)
     host, generation = settings["host"], round(1000 * time.time())
     with contextlib.suppress(StoreError):
         claims = Claims(settings)
@@ -38,4 +45,6 @@ def restore_latest(settings: Json) -> Optional[Json]:
     # They may have come on a disk, or be those of work that has started empty. Only a person can tell.
     if newer_files and has_files(path) and not is_unfinished(path) and read_mark(settings, restore.place) is None:
         return {**arrival, "newerFiles": newer_files}
-    return {**arrival, "former": restore.run()}
+    former = restore.run()
+    renew_deployment(settings)
+    return {**arrival, "former": former}

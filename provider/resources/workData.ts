@@ -36,6 +36,9 @@ export const movingApps = new Set<string>();
 
 const parseInputs = (properties: Properties): Inputs => properties as unknown as Inputs;
 
+/** A restore decides by itself which data comes back. */
+const isRestoring = (): boolean => isRunFor("repair") || isRunFor("adopt");
+
 const describeContents = ({ files, bytes }: Contents): string =>
     `${formatCount(files, "file")}, ${formatMiB(bytes / 2 ** 20)}`;
 
@@ -70,6 +73,15 @@ class Move {
         this.context.log("warning", `${this.inputs.name}: ${message}`, { kind: "lostWork" });
     }
 
+    private warnOfOwnFiles(loss: string): void {
+        this.warn(`${loss}, so it continues with the files that ${this.inputs.place.host} has`);
+    }
+
+    private async continuesSeries(): Promise<boolean> {
+        const { backup } = this.inputs;
+        return backup !== undefined && (await this.target.continuesSeries(backup));
+    }
+
     /** @returns why the former host cannot give the data; undefined if it can */
     private async findLoss(): Promise<string | undefined> {
         const { host } = this.origin.place;
@@ -102,7 +114,6 @@ class Move {
         const { host } = this.origin.place;
         const isKnown = !JSON.stringify([place, this.inputs.instance]).includes(UNKNOWN);
         const hasFiles = isKnown && (await this.target.survey().catch(() => undefined))?.hasFiles === true;
-        if (hasFiles && backup !== undefined && (await this.target.continuesSeries(backup).catch(() => false))) return;
         const loss = isKnown || host !== place.host ? await this.findLoss() : `${host} is replaced`;
         if (loss === undefined) {
             const size = describeContents(await this.source.measure());
@@ -110,12 +121,14 @@ class Move {
                 "warning",
                 `${name}: it is stopped while its data (${size}) is copied from ${host} to ${place.host}`,
             );
+        } else if (hasFiles && (await this.continuesSeries().catch(() => false))) {
+            if (host !== place.host) this.warnOfOwnFiles(loss);
         } else if (backup !== undefined) {
             const dateMs = await findLastSave(this.dependencies.ssh, witnesses, { name: backup, host });
             const snapshot =
                 dateMs === undefined ? "its last snapshot, if there is one" : `its snapshot of ${describeDate(dateMs)}`;
             this.warn(`${loss}, so ${place.host} gets ${snapshot}; what was done since then is lost`);
-        } else if (hasFiles) this.warn(`${loss}, so it continues with the files that ${place.host} has`);
+        } else if (hasFiles) this.warnOfOwnFiles(loss);
         else this.allowEmpty(loss);
     }
 
@@ -143,7 +156,7 @@ class Move {
     }
 
     private async copy(): Promise<void> {
-        const { name, service, place } = this.inputs;
+        const { name, service, place, backup } = this.inputs;
         const { source, target } = this;
         this.context.log("info", `${name}: stopping it on ${source.place.host}, and copying its data to ${place.host}`);
         await (service === undefined ? this.scaleApp(0) : source.stopUnit(service.unit));
@@ -151,6 +164,7 @@ class Move {
             const former = (await source.isSameAs(target)) ? "" : await source.copyTo(target, service?.user);
             if (former !== "")
                 this.context.log("warning", `${name}: the files that ${place.host} had are in ${former}`);
+            if (backup !== undefined) await target.takeOverSeries(backup, source.place.host);
         } catch (error) {
             await this.resume(source).catch(() => undefined);
             throw error;
@@ -183,23 +197,36 @@ class Move {
     private async bringData(): Promise<void> {
         const { backup, place } = this.inputs;
         const { hasFiles } = await this.target.survey();
-        if (hasFiles && backup !== undefined && (await this.target.continuesSeries(backup))) return;
         const loss = await this.findLoss();
-        if (loss === undefined) {
-            await this.copy();
-            if (backup !== undefined) await this.target.takeOverSeries(backup, this.origin.place.host);
+        if (loss === undefined) await this.copy();
+        else if (hasFiles && (await this.continuesSeries())) {
+            if (this.origin.place.host !== place.host) this.warnOfOwnFiles(loss);
+            return;
         } else if (backup === undefined || !(await this.restore(backup, loss))) {
-            if (hasFiles) this.warn(`${loss}, so it continues with the files that ${place.host} has`);
+            if (hasFiles) this.warnOfOwnFiles(loss);
             else this.allowEmpty(loss);
             return;
         }
-        if (backup === undefined) return;
+        if (backup !== undefined) await this.claimSeries(backup);
+    }
+
+    private async claimSeries(backup: string): Promise<void> {
         await this.target.claimSeries(backup).catch((error: unknown) => {
             this.context.log(
                 "warning",
                 `the store does not know of this move until the next backup: ${firstLine(error)}`,
             );
         });
+    }
+
+    /** A killed move may have stopped the work, and given its backups to a host on which it has never run. */
+    public async takeBack(): Promise<void> {
+        const { backup, place } = this.inputs;
+        if (backup !== undefined && (await this.target.survey()).hasFiles && !(await this.continuesSeries())) {
+            await this.target.takeOverSeries(backup, place.host);
+            await this.claimSeries(backup);
+        }
+        await this.resume(this.target);
     }
 
     public async apply(): Promise<void> {
@@ -227,8 +254,7 @@ export function workDataType(dependencies: Dependencies): ResourceType {
         isPreview: boolean,
         context: Context,
     ): Promise<void> {
-        // A restore decides by itself which data comes back.
-        if (isRunFor("repair") || isRunFor("adopt")) return;
+        if (isRestoring()) return;
         const move = new Move(dependencies, inputs, origin, context);
         await (isPreview ? move.preview() : move.apply());
     }
@@ -259,7 +285,12 @@ export function workDataType(dependencies: Dependencies): ResourceType {
             // Work that has never been deployed has no data.
             const isDue =
                 inputs.deployed !== undefined && (hasMoved(before, inputs) || isLost(before, inputs, context));
-            if (!isDue) return createState(id, generation);
+            if (!isDue) {
+                const isTakenBack = context.isIncomplete === true && inputs.deployed?.host === inputs.place.host;
+                if (isTakenBack && !isPreview && inputs.place.offline !== true && !isRestoring())
+                    await new Move(dependencies, inputs, inputs, context).takeBack();
+                return createState(id, generation);
+            }
             const place = inputs.deployed.host === before.place.host ? inputs.deployed : before.place;
             await arrive(inputs, { place, path: before.path }, isPreview, context);
             return createState(id, generation + 1);

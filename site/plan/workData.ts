@@ -37,13 +37,16 @@ export function planWorkData(site: SiteConfig, plan: SitePlan): WorkDataPlan[] {
     });
 }
 
-/** @returns a service of the host on which the state has the data's service or app */
+/** @returns a service of the host on which the state has the data's service or app; of the two of an unfinished move, the declared one */
 export function findDeployedHost(
-    { service, app }: WorkDataPlan,
+    { service, app, spec: { host } }: WorkDataPlan,
     resources: readonly RecordedResource[],
 ): HostSpec | undefined {
     const recorded = listRecordedServices(resources);
-    if (service !== undefined) return recorded.find(({ units }) => Object.hasOwn(units, service.unit));
+    if (service !== undefined) {
+        const found = recorded.filter(({ units }) => Object.hasOwn(units, service.unit));
+        return found.find((one) => one.host === host) ?? found[0];
+    }
     const constraints = findDeployedDefinition({ resources: () => resources }, app ?? "")?.["constraints"];
     const [, , pattern] =
         [constraints]

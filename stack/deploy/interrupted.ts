@@ -56,7 +56,7 @@ const contextOf = (state: ExportedState | undefined): RunContext => ({
     interrupted: listPendingCreations(state).map(({ urn }) => urn),
 });
 
-const READABLE_TYPES = /^mesos:index:(AuthorizedKeys$|HostConfig$|Machine$|Marathon|Metronome|Mesos)/;
+const READABLE_TYPES = /^mesos:index:(AuthorizedKeys$|HostConfig$|Machine$|WorkData$|Marathon|Metronome|Mesos)/;
 
 const listBegunChanges = (state: ExportedState | undefined, types = READABLE_TYPES): RecordedResource[] =>
     (state?.pending ?? [])
@@ -99,7 +99,10 @@ export async function recover(stack: StackCommands, scope?: RunScope): Promise<R
     const before = await tryExport(stack);
     const ready = { code: 0, stderr: "", before, context: contextOf(before) };
     const readsAll = scope?.isRefreshed === true && !scope.isTargeted;
-    const begun = listBegunChanges(before, readsAll ? /^mesos:index:Marathon(App|Pod)$/ : READABLE_TYPES);
+    const begun = listBegunChanges(
+        before,
+        readsAll ? /^mesos:index:(MarathonApp|MarathonPod|WorkData)$/ : READABLE_TYPES,
+    );
     if (begun.length === 0) return ready;
     process.stderr.write(`reading what an interrupted run was changing: ${listNames(begun)}\n`);
     const { code, stderr } = await stack.tryCommand(

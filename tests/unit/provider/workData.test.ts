@@ -6,6 +6,7 @@ import type { MarathonConnection } from "../../../provider/resources/marathonSer
 import type { Context } from "../../../provider/resources/resource";
 import { workDataType } from "../../../provider/resources/workData";
 import type { Properties } from "../../../provider/wire";
+import { findDeployedHost, type WorkDataPlan } from "../../../site/plan/workData";
 
 interface Host {
     files?: string;
@@ -104,6 +105,16 @@ describe.each([
         });
     });
 
+    test("is in use again, with its backups, when a killed move is taken back", async () => {
+        mockHosts.a = { files: "latest", isRunning: false };
+        const inputs = on("a", { ...user, backup: "mc" });
+        const context = { ...createContext(), isIncomplete: true };
+        await type.update("id", inputs, inputs, true, context);
+        expect(mockHosts.a.isRunning).toBe(false);
+        await type.update("id", inputs, inputs, false, context);
+        expect(mockHosts.a).toEqual({ files: "latest", isRunning: true, hasSeries: true });
+    });
+
     test("stays in use where it is if the copy fails", async () => {
         mockCopyFails = true;
         await expect(move(user)).rejects.toThrow("no room");
@@ -111,13 +122,22 @@ describe.each([
     });
 });
 
-test("older files on the new host give way, but not those that a restore has put there", async () => {
-    mockHosts.b = { files: "restored", hasSeries: true };
-    await move({ ...SERVICE, backup: "mc" });
-    expect(mockHosts.b.files).toBe("restored");
-    mockHosts.b = { files: "stale" };
+test.each([true, false])("files on the new host give way (they continue the backups: %s)", async (hasSeries) => {
+    mockHosts.b = { files: "stale", hasSeries };
+    await move({ ...SERVICE, backup: "mc" }, true);
+    expect(lines).toEqual([expect.stringContaining("is copied from a to b")]);
     await move({ ...SERVICE, backup: "mc" });
     expect(mockHosts.b.files).toBe("latest");
+});
+
+test.each(["ab", "ba"])("a move that has failed is taken back to the declared one of the services %s", (hosts) => {
+    const resources = hosts.split("").map((host) => ({
+        type: "mesos:index:HostConfig",
+        urn: `urn:pulumi:s::p::pulumi-mesos:workloads:Campaign$mesos:index:HostConfig::${host}`,
+        inputs: { host, connection: { address: host }, units: { [SERVICE.service.unit]: {} } },
+    }));
+    const data = { ...SERVICE, spec: { host: "a" } } as unknown as WorkDataPlan;
+    expect(findDeployedHost(data, resources)?.host).toBe("a");
 });
 
 test("a state of version 1.3 is moved too", async () => {
@@ -138,6 +158,13 @@ describe.each([
         ]);
         await move({ ...SERVICE, backup: "mc" });
         expect(mockHosts.b.files).toBe("saved");
+    });
+
+    test("files that a restore has put on the new host stay", async () => {
+        mockHosts.b = { files: "restored", hasSeries: true };
+        for (const isPreview of [true, false]) await move({ ...SERVICE, backup: "mc" }, isPreview);
+        expect(mockHosts.b.files).toBe("restored");
+        expect(lines.filter((line) => line.includes("continues with the files that b has"))).toHaveLength(2);
     });
 
     test("an app gives up the instance that waits for that host, but not if the move is refused", async () => {

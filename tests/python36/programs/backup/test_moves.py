@@ -11,11 +11,14 @@ from pathlib import Path
 from typing import Any, Dict, List
 
 import host_former
+import mesos_arrival
 import mesos_guard
 import mesos_hand_over
 import pytest
 from folders import read_tree
+from mesos_claims import claim_store, require_current
 from mesos_series import Claims
+from mesos_stores import StoreError
 
 
 class TestCopy:
@@ -53,6 +56,25 @@ class TestCopy:
     def test_a_disk_that_is_too_small_is_named_first(self) -> None:
         with pytest.raises(ValueError, match="MiB are free"):
             self.receive(b"", diskBytes=2**60)
+
+
+def test_a_host_that_takes_its_work_back_writes_backups_again(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    store = str(tmp_path / "store")
+    first, second = (
+        {"cluster": "c", "name": "mc", "host": host, "hosts": [host], "path": "data", "to": store, "file": host}
+        for host in "ab"
+    )
+    for settings, age_sec in ((first, 200), (second, 100)):
+        file = Path(str(settings["file"]))
+        file.touch()
+        os.utime(file, (0, time.time() - age_sec))
+        claim_store(settings, store)
+    monkeypatch.setattr(mesos_arrival, "History", lambda *_: types.SimpleNamespace(list_snapshots=list))
+    monkeypatch.setattr(mesos_arrival, "write_mark", lambda *_: None)
+    mesos_arrival.take_over(first, "b")
+    claim_store(first, store)
+    with pytest.raises(StoreError, match="b no longer writes"):
+        require_current(second, store)
 
 
 class TestGuard:

@@ -40,7 +40,7 @@ describe("begun updates and deletions", () => {
         expect(written.errors).toMatch(/^reading .*: web\n$/);
     });
 
-    const WORK = ["MarathonApp", "MarathonPod"];
+    const WORK = ["MarathonApp", "MarathonPod", "WorkData"];
     const READABLE = [...WORK, "AuthorizedKeys", "HostConfig", "Machine", "MetronomeJob", "MesosQuota"];
 
     test.each<[RunScope | undefined, string[]]>([
