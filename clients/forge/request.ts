@@ -17,7 +17,7 @@ export class RequestError extends Error {
 const timeoutSec = 30;
 const maxAttempts = 3;
 const pageSize = 100;
-export const maxPages = 50;
+const maxPages = 50;
 
 interface Patience {
     /** Pause before the second attempt, milliseconds. @default 2000 */
@@ -53,12 +53,17 @@ export const connectToGitlab = ({ token, ...server }: Server): Connection => ({
     headers: { "PRIVATE-TOKEN": token },
 });
 
+interface Answer {
+    readonly body: unknown;
+    readonly headers: Headers;
+}
+
 async function sendOnce(
     { url, headers, clock = realClock }: Connection,
     method: string,
     path: string,
     body?: object,
-): Promise<unknown> {
+): Promise<Answer> {
     const request = `${method} ${url}${path}`;
     let response: Response;
     try {
@@ -73,7 +78,8 @@ async function sendOnce(
         throw new RequestError(`${request}: ${cause?.code ?? message}`, 0);
     }
     const text = await response.text();
-    if (response.ok) return text === "" ? undefined : JSON.parse(text);
+    if (response.ok)
+        return { body: text === "" ? undefined : (JSON.parse(text) as unknown), headers: response.headers };
     const waitMs = readWaitMs(response, text, clock.now());
     const advice = waitMs === undefined ? "" : `; try again in ${Math.ceil(waitMs / 1000)} s`;
     const message = `${request}: HTTP ${response.status} ${text.slice(0, 300)}${advice}`;
@@ -86,8 +92,7 @@ function canRetry(method: string, status: number): boolean {
     return method !== "POST" && (status === 0 || status >= 500);
 }
 
-/** @throws {RequestError} */
-export async function send(connection: Connection, method: string, path: string, body?: object): Promise<unknown> {
+async function sendWithRetries(connection: Connection, method: string, path: string, body?: object): Promise<Answer> {
     const { pauseMs = 2000, maxWaitMs = 120_000, clock = realClock } = connection;
     for (let attempt = 1; ; attempt++)
         try {
@@ -100,11 +105,16 @@ export async function send(connection: Connection, method: string, path: string,
         }
 }
 
+/** @throws {RequestError} */
+export async function send(connection: Connection, method: string, path: string, body?: object): Promise<unknown> {
+    return (await sendWithRetries(connection, method, path, body)).body;
+}
+
 /** Reads all pages of a list. */
 export async function readList(connection: Connection, path: string): Promise<unknown[]> {
     const items: unknown[] = [];
     for (let page = 1; page <= maxPages; page++) {
-        const answer = await send(
+        const { body: answer, headers } = await sendWithRetries(
             connection,
             "GET",
             `${path}${path.includes("?") ? "&" : "?"}per_page=${pageSize}&page=${page}`,
@@ -112,7 +122,8 @@ export async function readList(connection: Connection, path: string): Promise<un
         if (!Array.isArray(answer))
             throw new RequestError(`GET ${connection.url}${path}: the answer is not a list`, 200);
         items.push(...(answer as unknown[]));
-        if (answer.length < pageSize) break;
+        // GitLab removes the notes that a reader may not see after it has cut the page.
+        if (answer.length < pageSize && (headers.get("x-next-page") ?? "") === "") break;
     }
     return items;
 }

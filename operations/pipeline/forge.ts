@@ -1,6 +1,7 @@
 /** What a pipeline asks GitHub or GitLab about its run. */
 import { connectToGithub, connectToGitlab, readList, send } from "../../clients/forge/request";
 import { UserError } from "../../common/errors";
+import { openGithubThread, openGitlabThread } from "../report/commentThread";
 import { type ForgeProject, readForgeProject, requireVariable } from "../report/postComment";
 
 export interface MergedRequest {
@@ -49,11 +50,7 @@ function openGithub({ server, project }: ForgeProject): Forge {
             return pull && { number: String(pull.number), commit: pull.head.sha };
         },
         async listOwnComments(request) {
-            const comments = (await readList(api, `${root}/issues/${request}/comments`)) as {
-                body: string;
-                user: { login: string } | null;
-            }[];
-            return comments.filter(({ user }) => user?.login === "github-actions[bot]").map(({ body }) => body);
+            return (await openGithubThread(server, project, request).listOwn()).map(({ body }) => body);
         },
     };
 }
@@ -75,12 +72,7 @@ function openGitlab({ server, project }: ForgeProject): Forge {
             return request && { number: String(request.iid), commit: request.sha };
         },
         async listOwnComments(request) {
-            const { id } = (await send(api, "GET", "/user")) as { id: number };
-            const notes = (await readList(api, `${root}/merge_requests/${request}/notes`)) as {
-                body: string;
-                author: { id: number };
-            }[];
-            return notes.filter(({ author }) => author.id === id).map(({ body }) => body);
+            return (await openGitlabThread(server, project, request).listOwn()).map(({ body }) => body);
         },
     };
 }

@@ -3,7 +3,7 @@ import {
     type Connection,
     connectToGithub,
     connectToGitlab,
-    maxPages,
+    readList,
     RequestError,
     send,
     type Server,
@@ -16,48 +16,59 @@ interface Comment {
 
 /** The comments on one request. */
 export interface CommentThread {
-    /** @param page counted from 1, oldest comments first; the page after the last is empty */
-    list(page: number): Promise<readonly Comment[]>;
+    /** Those that the token's user has created, oldest first. A token may edit others too, but so can their authors. */
+    listOwn(): Promise<readonly Comment[]>;
     create(body: string): Promise<void>;
     edit(id: number, body: string): Promise<void>;
 }
 
-/**
- * @param path of all comments
- * @param order the query that sorts them by age
- * @param editPath of one comment, without its id
- */
-const openThread = (
-    connection: Connection,
-    path: string,
-    order: string,
-    editMethod: "PATCH" | "PUT",
-    editPath: string,
-): CommentThread => ({
-    async list(page) {
-        const answer = await send(connection, "GET", `${path}?${order}per_page=100&page=${page}`);
-        const comments = Array.isArray(answer) ? (answer as { id: number; body: string | null }[]) : [];
-        return comments.map(({ id, body }) => ({ id, body: body ?? "" }));
-    },
-    async create(body) {
-        await send(connection, "POST", path, { body });
-    },
-    async edit(id, body) {
-        await send(connection, editMethod, `${editPath}/${id}`, { body });
-    },
-});
+/** A workflow's token belongs to no user, and may not ask for one. */
+async function readGithubLogin(api: Connection): Promise<string> {
+    try {
+        return ((await send(api, "GET", "/user")) as { login: string }).login;
+    } catch (error) {
+        if (error instanceof RequestError && error.status === 403) return "github-actions[bot]";
+        throw error;
+    }
+}
 
 /** https://docs.github.com/rest/issues/comments */
 export function openGithubThread(server: Server, repository: string, pull: string): CommentThread {
+    const api = connectToGithub(server);
     const issues = `/repos/${repository}/issues`;
-    const comments = `${issues}/${pull}/comments`;
-    return openThread(connectToGithub(server), comments, "", "PATCH", `${issues}/comments`);
+    const path = `${issues}/${pull}/comments`;
+    return {
+        async listOwn() {
+            const login = await readGithubLogin(api);
+            const comments = (await readList(api, path)) as (Comment & { user: { login: string } | null })[];
+            return comments.filter(({ user }) => user !== null && user.login === login);
+        },
+        async create(body) {
+            await send(api, "POST", path, { body });
+        },
+        async edit(id, body) {
+            await send(api, "PATCH", `${issues}/comments/${id}`, { body });
+        },
+    };
 }
 
 /** https://docs.gitlab.com/api/notes */
 export function openGitlabThread(server: Server, project: string, request: string): CommentThread {
-    const notes = `/projects/${encodeURIComponent(project)}/merge_requests/${request}/notes`;
-    return openThread(connectToGitlab(server), notes, "sort=asc&order_by=created_at&", "PUT", notes);
+    const api = connectToGitlab(server);
+    const path = `/projects/${encodeURIComponent(project)}/merge_requests/${request}/notes`;
+    return {
+        async listOwn() {
+            const { id } = (await send(api, "GET", "/user")) as { id: number };
+            const notes = await readList(api, `${path}?sort=asc&order_by=created_at`);
+            return (notes as (Comment & { author: { id: number } })[]).filter(({ author }) => author.id === id);
+        },
+        async create(body) {
+            await send(api, "POST", path, { body });
+        },
+        async edit(id, body) {
+            await send(api, "PUT", `${path}/${id}`, { body });
+        },
+    };
 }
 
 /** Cuts a page between lines and notes that it is incomplete. */
@@ -70,20 +81,17 @@ export function truncatePage(page: string, maxBytes: number): string {
     return `${lines.slice(0, end).join("\n")}${note}`;
 }
 
-/** Edits the comment that begins with the mark, or creates it. @throws {RequestError} */
+/** Edits the pipeline's own comment that begins with the mark, or creates it. @throws {RequestError} */
 export async function putComment(thread: CommentThread, mark: string, body: string): Promise<"edited" | "made"> {
-    for (let page = 1; page <= maxPages; page++) {
-        const comments = await thread.list(page);
-        if (comments.length === 0) break;
-        for (const { id } of comments.filter((comment) => comment.body.startsWith(mark)))
-            try {
-                await thread.edit(id, body);
-                return "edited";
-            } catch (error) {
-                // Somebody else has copied the page into a comment of their own.
-                if (!(error instanceof RequestError) || ![403, 404].includes(error.status)) throw error;
-            }
-    }
+    const own = (await thread.listOwn()).find((comment) => comment.body.startsWith(mark));
+    if (own !== undefined)
+        try {
+            await thread.edit(own.id, body);
+            return "edited";
+        } catch (error) {
+            // Somebody may have deleted it meanwhile.
+            if (!(error instanceof RequestError) || error.status !== 404) throw error;
+        }
     await thread.create(body);
     return "made";
 }

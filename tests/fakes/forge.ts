@@ -9,6 +9,8 @@ export interface Kept {
     readonly id: number;
     body: string;
     readonly owner: string;
+    /** GitLab counts such a note when it cuts pages, and then leaves it out. */
+    readonly isHidden?: boolean;
 }
 
 /** Characters; GitHub answers 422 to a longer one. */
@@ -25,9 +27,9 @@ async function read(request: IncomingMessage): Promise<string> {
     return text;
 }
 
-const withAuthor = (comment: Kept): object =>
+const withAuthor = (comment: Kept, login = "github-actions[bot]"): object =>
     comment.owner === "pipeline"
-        ? { ...comment, user: { login: "github-actions[bot]" }, author: { id: 1 } }
+        ? { ...comment, user: { login }, author: { id: 1 } }
         : { ...comment, user: { login: comment.owner }, author: { id: 2 } };
 
 export class FakeForge {
@@ -37,6 +39,8 @@ export class FakeForge {
     /** How many answers from now on are 502. */
     public troubles = 0;
     public token = "t0ken";
+    /** Whose token it is on GitHub. @default - a workflow's */
+    public login: string | undefined;
     /** Once the request is merged: the commit on the default branch, and the last one of the request. */
     public merged: { readonly commit: string; readonly head: string } | undefined;
     private readonly server = createServer((request, response) => void this.answer(request, response));
@@ -53,7 +57,7 @@ export class FakeForge {
 
     /** Who the token is, the roles of users, and the requests of a commit. The user `maintainer` is one. */
     private lookUp(path: string): object | undefined {
-        if (path === "/user") return { id: 1 };
+        if (path === "/user") return { id: 1, login: this.login };
         const user = /^\/repos\/site\/mesos\/collaborators\/(\w+)\/permission$/.exec(path)?.[1];
         if (user !== undefined) return { permission: "write", role_name: user === "maintainer" ? "maintain" : "write" };
         const { commit = "", head: sha } = this.merged ?? {};
@@ -71,17 +75,27 @@ export class FakeForge {
         this.asked.push(`${method} ${pathname}`);
         const say = (status: number, body: unknown): void =>
             void response.writeHead(status, { "Content-Type": "application/json" }).end(JSON.stringify(body));
-        const kind = pathname.startsWith("/repos/") ? "github" : "gitlab";
+        const kind =
+            pathname.startsWith("/repos/") || (pathname === "/user" && "authorization" in headers)
+                ? "github"
+                : "gitlab";
         const found = this.lookUp(pathname);
         if (found === undefined && !paths[kind].test(pathname)) return say(404, { message: "Not Found" });
         const token = kind === "github" ? headers.authorization?.replace("Bearer ", "") : headers["private-token"];
         if (token !== this.token) return say(401, { message: "Bad credentials" });
         if (this.troubles-- > 0) return say(502, { message: "Server Error" });
+        if (kind === "github" && pathname === "/user" && this.login === undefined)
+            return say(403, { message: "Resource not accessible by integration" });
         if (found !== undefined) return say(200, found);
         const id = paths[kind].exec(pathname)?.[1];
         if (method === "GET" && id === undefined) {
             const [page, size] = [Number(searchParams.get("page")), Number(searchParams.get("per_page"))];
-            return say(200, this.kept.slice((page - 1) * size, page * size).map(withAuthor));
+            if (kind === "gitlab") response.setHeader("X-Next-Page", page * size < this.kept.length ? page + 1 : "");
+            const shown = this.kept.slice((page - 1) * size, page * size).filter(({ isHidden }) => isHidden !== true);
+            return say(
+                200,
+                shown.map((comment) => withAuthor(comment, this.login)),
+            );
         }
         const { body } = JSON.parse(text) as { body: string };
         if (body.length > mostCharacters[kind])
@@ -93,7 +107,6 @@ export class FakeForge {
         if (method !== (kind === "github" ? "PATCH" : "PUT")) return say(404, { message: "Not Found" });
         const one = this.kept.find((comment) => comment.id === Number(id));
         if (one === undefined) return say(404, { message: "Not Found" });
-        if (one.owner !== "pipeline") return say(403, { message: "Must have admin rights" });
         one.body = body;
         say(200, one);
     }

@@ -44,7 +44,8 @@ describe.each(Object.entries(threads))("%s", (_, openThread) => {
     test("a copy by somebody else is left alone", async () => {
         forge.kept = [{ id: 1, body: `${mark}\ncopied`, owner: "somebody" }];
         expect(await putComment(openThread(), mark, `${mark}\nown`)).toBe("made");
-        expect(forge.kept[0]?.body).toBe(`${mark}\ncopied`);
+        expect(await putComment(openThread(), mark, `${mark}\nnew`)).toBe("edited");
+        expect(forge.kept.map(({ body }) => body)).toEqual([`${mark}\ncopied`, `${mark}\nnew`]);
     });
 
     test("temporary failures are retried; a refused token is not, and is not shown", async () => {
@@ -69,7 +70,7 @@ describe.each(Object.entries(threads))("%s", (_, openThread) => {
             putComment(
                 {
                     ...openThread(),
-                    list: () => Promise.resolve([]),
+                    listOwn: () => Promise.resolve([]),
                     create: (body) => ((forge.troubles = 1), openThread().create(body)),
                 },
                 mark,
@@ -78,6 +79,23 @@ describe.each(Object.entries(threads))("%s", (_, openThread) => {
         ).rejects.toThrow(RequestError);
         expect(forge.asked.filter((line) => line.startsWith("POST"))).toHaveLength(1);
     });
+});
+
+test("on GitHub, a person's token edits that person's comment", async () => {
+    forge.login = "robot";
+    expect(await putComment(threads.GitHub(), mark, mark)).toBe("made");
+    expect(await putComment(threads.GitHub(), mark, mark)).toBe("edited");
+});
+
+test("on GitLab, the comment is found behind a short page and an empty one", async () => {
+    forge.kept = Array.from({ length: 200 }, (_, i) => ({
+        id: i + 1,
+        body: "talk",
+        owner: "somebody",
+        isHidden: i > 0,
+    }));
+    forge.kept.push({ id: 201, body: mark, owner: "pipeline" });
+    expect(await putComment(threads.GitLab(), mark, mark)).toBe("edited");
 });
 
 test("a page that is too long is cut between lines", () => {
