@@ -27,9 +27,19 @@ const EVERYBODY = "*";
 const readHeader = ({ headers }: HttpRequest, name: string): string =>
     Buffer.from(String(headers[name.toLowerCase()] ?? ""), "latin1").toString();
 
-/** The names of groups may have commas too, as those of LDAP do. */
+/** oauth2-proxy writes each group like a login, `Basic BASE64(GROUP:PASSWORD)`, so a comma in a name separates nothing. */
+const readGroups = (request: HttpRequest): string[] =>
+    readHeader(request, FORWARDED.groups)
+        .split(",")
+        .filter((value) => value.startsWith("Basic "))
+        .map((value) =>
+            Buffer.from(value.slice("Basic ".length), "base64")
+                .toString()
+                .replace(/:[^:]*$/, ""),
+        );
+
 const isMember = (request: HttpRequest, groups: readonly string[]): boolean =>
-    groups.some((group) => group === EVERYBODY || `,${readHeader(request, FORWARDED.groups)},`.includes(`,${group},`));
+    groups.includes(EVERYBODY) || readGroups(request).some((group) => groups.includes(group));
 
 const isFromBalancer = ({ clientCertificate }: HttpRequest): boolean =>
     clientCertificate?.checkHost(BALANCER_NAME, { subject: "never", wildcards: false }) !== undefined;

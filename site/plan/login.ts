@@ -1,6 +1,7 @@
 /** Plans oauth2-proxy on the load balancers. */
 import type { BalancedPages } from "../../programs/discovery/settings";
 import type { LoginFile } from "../../programs/login/settings";
+import { FORWARDED } from "../../programs/pages/settings";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { Alert } from "./alerts";
@@ -27,6 +28,7 @@ const paths = {
     program: "/usr/local/lib/pulumi-mesos/login.js",
     settings: "/etc/pulumi-mesos/login.json",
     config: "/etc/pulumi-mesos/login.cfg",
+    routes: "/etc/pulumi-mesos/login-routes.yaml",
     authorities: "/etc/pulumi-mesos/login-authorities.pem",
     clientSecret: `/etc/pulumi-mesos/${CLIENT_SECRET}`,
     cookieSecret: `/etc/pulumi-mesos/${COOKIE_SECRET}`,
@@ -62,23 +64,50 @@ export const loginAlerts: readonly Alert[] = [
     },
 ];
 
+const NOTICE = "# Written by pulumi-mesos from the stack file: changes by hand are undone.\n";
+
+/** oauth2-proxy's "alpha configuration". Only this form can encode each group, and it must then name the issuer and the sockets too. */
+function renderRoutes(login: LoginConfig): string {
+    const provider = {
+        id: "issuer",
+        provider: "oidc",
+        clientID: login.clientId,
+        clientSecretFile: paths.clientSecret,
+        caFiles: login.ca === undefined ? [] : [paths.authorities],
+        scope: login.scope,
+        code_challenge_method: "S256",
+        loginURLParameters: [{ name: "approval_prompt", default: ["auto"] }],
+        oidcConfig: {
+            issuerURL: login.issuer,
+            emailClaim: login.nameClaim,
+            groupsClaim: login.groupsClaim,
+            userIDClaim: "email",
+            audienceClaims: ["aud"],
+            insecureSkipNonce: false,
+        },
+    };
+    const uri = `unix://${loginSockets.pagesSocket}`;
+    // Commas join the groups, and may be in their names. With any password, each group is sent in Base64.
+    const groups = { claim: "groups", basicAuthPassword: { value: "none" } };
+    const routes = {
+        providers: [provider],
+        server: { bindAddress: `unix://${loginSockets.proxySocket},mode=0600` },
+        upstreamConfig: { upstreams: [{ id: "pages", path: "/", uri, timeout: "70s", proxyWebSockets: false }] },
+        injectRequestHeaders: [
+            { name: FORWARDED.name, values: [{ claimSource: { claim: "email" } }] },
+            { name: FORWARDED.groups, values: [{ claimSource: groups }] },
+        ],
+    };
+    // oauth2-proxy would take a dollar sign for the start of a variable.
+    return `${NOTICE}${JSON.stringify(routes, undefined, 2).replaceAll("$", "\\u0024")}\n`;
+}
+
 /** In TOML, which writes these values as JSON does. The pages check the groups, so a change of them restarts nothing. */
 function renderConfig(login: LoginConfig, url: string): string {
     const { host, hostname } = new URL(url);
     const options = {
-        provider: "oidc",
-        oidc_issuer_url: login.issuer,
-        provider_ca_files: login.ca === undefined ? [] : [paths.authorities],
-        client_id: login.clientId,
-        client_secret_file: paths.clientSecret,
         redirect_url: `${url}oauth2/callback`,
-        scope: login.scope,
-        oidc_email_claim: login.nameClaim,
-        oidc_groups_claim: login.groupsClaim,
         email_domains: ["*"],
-        code_challenge_method: "S256",
-        insecure_oidc_skip_nonce: false,
-        approval_prompt: "auto",
         skip_provider_button: true,
         whitelist_domains: [host, `.${host}`],
         cookie_name: "__Secure-site-login",
@@ -91,16 +120,11 @@ function renderConfig(login: LoginConfig, url: string): string {
         // Several tabs may log in at once.
         cookie_csrf_per_request: true,
         cookie_csrf_per_request_limit: 10,
-        http_address: `unix://${loginSockets.proxySocket},mode=0600`,
-        upstreams: [`unix://${loginSockets.pagesSocket}`],
-        upstream_timeout: "70s",
-        pass_basic_auth: false,
-        proxy_websockets: false,
         // The address of a callback has the issuer's code.
         request_logging: false,
     };
     const lines = Object.entries(options).map(([name, value]) => `${name} = ${JSON.stringify(value)}\n`);
-    return `# Written by pulumi-mesos from the stack file: changes by hand are undone.\n${lines.join("")}`;
+    return `${NOTICE}${lines.join("")}`;
 }
 
 export function planLogins({ site, hosts }: PlanContext): HostSpec[] | undefined {
@@ -109,7 +133,7 @@ export function planLogins({ site, hosts }: PlanContext): HostSpec[] | undefined
     const { port, issuer, ca, tarball, program = `${releaseDir("oauth2-proxy")}/oauth2-proxy` } = login;
     const settings: LoginFile = {
         port,
-        command: [program, `--config=${paths.config}`],
+        command: [program, `--config=${paths.config}`, `--alpha-config=${paths.routes}`],
         socket: loginSockets.proxySocket,
         issuer,
         caFile: ca && paths.authorities,
@@ -125,6 +149,7 @@ export function planLogins({ site, hosts }: PlanContext): HostSpec[] | undefined
         [paths.program]: programFile("bin/host/login.js"),
         [paths.settings]: jsonFile(settings),
         [paths.config]: managedFile(renderConfig(login, url)),
+        [paths.routes]: managedFile(renderRoutes(login)),
         ...(ca !== undefined && { [paths.authorities]: managedFile(ca) }),
         [paths.clientSecret]: managedFile(secretMark(CLIENT_SECRET), "0600", USER),
         [paths.cookieSecret]: managedFile(secretMark(COOKIE_SECRET), "0600", USER),

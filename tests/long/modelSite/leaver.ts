@@ -120,7 +120,8 @@ export function testLeaver(model: Model): void {
         expect(new X509Certificate(authority.certificate).checkPrivateKey(createPrivateKey(authority.key))).toBe(true);
         const subject = { organisation: "alice", name: "leaver", names: [BALANCER_NAME], days: 1 };
         const { key, certificate: cert } = await makeCertificate(subject, authority, Date.now());
-        const headers = { "X-Forwarded-Email": "ada@example.org", "X-Forwarded-Groups": "alice-production" };
+        const group = `Basic ${Buffer.from("alice-production:none").toString("base64")}`;
+        const headers = { "X-Forwarded-Email": "ada@example.org", "X-Forwarded-Groups": group };
         return new Promise((resolve, reject) => {
             request(url, { ca, key, cert, headers, agent: false }, (answer) =>
                 resolve(answer.resume().statusCode === 200),

@@ -17,6 +17,7 @@ import { CLIENT_SECRET, DOMAIN, PageBed, type Reply, send, TOKEN, Visitor } from
 
 const OAUTH2_PROXY = process.env["PULUMI_MESOS_OAUTH2_PROXY"];
 const LDAP_GROUP = "CN=physics,OU=groups";
+const FORWARDED_GROUP = `Basic ${Buffer.from(`${LDAP_GROUP}:none`).toString("base64")}`;
 
 (OAUTH2_PROXY === undefined ? describe.skip : describeWithHaproxy)("pages with logins", () => {
     const bed = new PageBed();
@@ -45,7 +46,7 @@ const LDAP_GROUP = "CN=physics,OU=groups";
                 login: {
                     issuer: issuer.url,
                     ca: issuer.ca,
-                    clientId: "site",
+                    clientId: "site$HOME",
                     readers: ["members"],
                     program: OAUTH2_PROXY,
                     port: ports.login,
@@ -74,12 +75,19 @@ const LDAP_GROUP = "CN=physics,OU=groups";
     beforeAll(async () => {
         for (const name of Object.keys(ports)) Object.assign(ports, { [name]: await reservePort() });
         const client = {
-            id: "site",
+            id: "site$HOME",
             secret: CLIENT_SECRET,
             callback: `https://${DOMAIN}:${ports.https}/oauth2/callback`,
         };
         issuer = await Issuer.create(join(bed.dir, "issuer.json"), `https://127.0.0.1:${ports.issuer}`, client);
-        issuer.setGroups({ ada: ["x", LDAP_GROUP], zoë: ["managers"], rita: ["members"], otto: ["physics"] });
+        issuer.setGroups({
+            ada: ["x", LDAP_GROUP],
+            zoë: ["managers"],
+            rita: ["members"],
+            otto: ["physics"],
+            fred: ["members", "former,managers", "managers:none", `${LDAP_GROUP},DC=other`],
+            hal: LDAP_GROUP.split(","),
+        });
         await bed.install(declare());
         ca = `${(await bed.authority).certificate}${issuer.ca}`;
         for (const port of [ports.campaign, ports.store, ports.delivery]) await bed.servePage(port, answer);
@@ -110,7 +118,7 @@ const LDAP_GROUP = "CN=physics,OU=groups";
 
     test("each group gets what the stack file gives it, and one login holds for all pages", async () => {
         const outcomes: Record<string, (number | string)[]> = {};
-        for (const name of ["ada", "zoë", "rita", "otto"]) {
+        for (const name of ["ada", "zoë", "rita", "otto", "fred", "hal"]) {
             const visitor = await logIn(name);
             const urls = [campaignUrl(), campaignUrl("/retry"), urlOf("builds"), urlOf("builds", "/withdraw")];
             const replies = await Promise.all(urls.map((url) => visitor.send(url)));
@@ -121,6 +129,8 @@ const LDAP_GROUP = "CN=physics,OU=groups";
             zoë: [403, 403, "cookie: none", "zoë@example.org"],
             rita: ["cookie: none", 403, "cookie: none", 403],
             otto: [403, 403, 403, 403],
+            fred: ["cookie: none", 403, "cookie: none", 403],
+            hal: [403, 403, 403, 403],
         });
         expect((await new Visitor("rita", ca).open(urlOf("builds", "/withdraw?a=b"))).text).toBe(
             "You are logged in as rita@example.org. Only members of these groups may do this: managers.\n",
@@ -144,12 +154,12 @@ const LDAP_GROUP = "CN=physics,OU=groups";
                     headers: { ...headers },
                 }),
         ];
-        const claim = { "X-Forwarded-Email": "ada@example.org", "X-Forwarded-Groups": LDAP_GROUP };
+        const claim = { "X-Forwarded-Email": "ada@example.org", "X-Forwarded-Groups": FORWARDED_GROUP };
         const further = fc.subarray(
             Object.entries({
                 Authorization: "Bearer wrong",
                 Connection: "X-Forwarded-Email, X-Forwarded-Groups",
-                X_Forwarded_Groups: LDAP_GROUP,
+                X_Forwarded_Groups: FORWARDED_GROUP,
                 "X-Forwarded-Host": `delivery-public.${DOMAIN}`,
                 "X-Forwarded-Uri": "/oauth2/callback",
                 "X-Client-Address": "10.0.0.1",
