@@ -9,6 +9,7 @@
  *     GET  /runs.json                           a RunEntry for each run, the newest first
  *     GET  /runs/RUN/PATH                       the same for an earlier run, by its id or by the published run that it has validated
  *     POST /ACTION?task=TASK, /new-run          one sentence; only `retry` and `cancel` take a task, also in the body
+ *     POST /ACTION?task=TASK&state=STATE        the same, but only if the task is still in that state
  *
  * Errors are one sentence too: 401 for a wrong token, 404 for an unknown task or file, 409 for an action that does not apply.
  */

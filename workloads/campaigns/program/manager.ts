@@ -82,7 +82,14 @@ type Request =
     | Hold
     | { readonly workerEnds: readonly EndedWorker[] }
     | { readonly settings: ManagerSettings }
-    | { readonly action: Action; readonly task: string | undefined };
+    | ({ readonly action: Action } & Target);
+
+/** Without a task, an action is for the whole campaign. */
+export interface Target {
+    readonly task?: string | undefined;
+    /** One of `TASK_STATES`. If the task is in another, the action does nothing. */
+    readonly state?: string | undefined;
+}
 
 export interface ActionAnswer {
     /** Of HTTP. */

@@ -15,8 +15,9 @@ import { formatOrigin } from "./runsPage";
 /** Rows of a table on the main page. */
 const MAX_ROWS = 20;
 
-function formatButton(action: Action | typeof NEW_RUN, task?: string): Html {
-    const query = task === undefined ? "" : `?${new URLSearchParams({ task }).toString()}`;
+/** A task's button names the state that the page shows, which may have changed by the time it is pressed. */
+function formatButton(action: Action | typeof NEW_RUN, target?: Pick<TaskReport, "task" | "state">): Html {
+    const query = target === undefined ? "" : `?${new URLSearchParams({ ...target }).toString()}`;
     return html`<form method="post" action="${action}${query}"><button>${action}</button></form> `;
 }
 
@@ -39,7 +40,7 @@ function formatTasks(title: string, tasks: readonly TaskReport[], hasActions = t
                 : html`<details><summary>${starts}</summary><ul>${history.map(formatStart)}</ul></details>`,
             failures,
             html`${cause} ${formatFiles(files)}`,
-            html`${hasActions && (state === "running" || state === "failed") ? formatButton("retry", task) : ""}${state === "running" ? formatButton("cancel", task) : ""}`,
+            html`${hasActions && (state === "running" || state === "failed") ? formatButton("retry", { task, state }) : ""}${state === "running" ? formatButton("cancel", { task, state }) : ""}`,
         ],
     );
     return formatSection(

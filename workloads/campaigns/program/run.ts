@@ -21,6 +21,7 @@ import {
     prepareManager,
     type Progress,
     queryRecord,
+    type Target,
 } from "./manager";
 import { toManagerSettings } from "./managerSettings";
 import { Pacer } from "./pacer";
@@ -209,20 +210,20 @@ export class CampaignRun {
     }
 
     /** @param sender for the log */
-    public async act(action: Action | typeof NEW_RUN, task: string | undefined, sender: string): Promise<ActionAnswer> {
-        const text = task === undefined ? action : `${action} ${task}`;
+    public async act(action: Action | typeof NEW_RUN, target: Target, sender: string): Promise<ActionAnswer> {
+        const text = target.task === undefined ? action : `${action} ${target.task}`;
         this.options.log(`requested: ${text}, by ${sender}`);
-        const answer = await this.carryOut(action, task);
+        const answer = await this.carryOut(action, target);
         if (answer.status === 200) this.requests.add({ by: sender, action: text });
         return answer;
     }
 
-    private async carryOut(action: Action | typeof NEW_RUN, task: string | undefined): Promise<ActionAnswer> {
+    private async carryOut(action: Action | typeof NEW_RUN, target: Target): Promise<ActionAnswer> {
         if (action === NEW_RUN) return this.startNewRun();
-        const isRetry = action === "retry" && task === undefined;
+        const isRetry = action === "retry" && target.task === undefined;
         if (isRetry && this.requirements.state === "refused") this.requirements = new Requirements();
         this.pacer.wake();
-        if (this.session !== undefined) return this.session.manager.send({ action, task });
+        if (this.session !== undefined) return this.session.manager.send({ action, ...target });
         return isRetry
             ? { status: 200, text: "The requirements are being checked again." }
             : { status: 409, text: "The campaign has not started." };

@@ -33,15 +33,21 @@ export const HEADERS = {
 const NEEDS_TOKEN = say(401, "This needs the campaign's token, as the password of any user name.");
 const NO_SUCH_RUN = say(404, "The campaign has no such run.");
 const NO_SUCH_TASK = say(404, "The campaign has no such task.");
+const NO_SUCH_STATE = say(400, `The state must be one of ${TASK_STATES.join(", ")}.`);
 
 async function answerAction(run: CampaignRun, action: Action | typeof NEW_RUN, request: HttpRequest): Promise<Answer> {
     const { method, headers } = request;
     if (method !== "POST") return say(405, `Use POST for /${action}.`);
-    const parameters = await readParameters(request, action === "retry" || action === "cancel" ? ["task"] : []);
+    const parameters = await readParameters(
+        request,
+        action === "retry" || action === "cancel" ? ["task", "state"] : [],
+    );
     if ("refusal" in parameters) return parameters.refusal;
-    const { task } = parameters.values;
+    const { task, state } = parameters.values;
     if (task !== undefined && !TASK_ID.test(task)) return NO_SUCH_TASK;
-    const { status, text } = await run.act(action, task, describeSender(request));
+    if (state !== undefined && task === undefined) return say(400, "The state is that of a task, so give task too.");
+    if (state !== undefined && !TASK_STATES.some((one) => one === state)) return NO_SUCH_STATE;
+    const { status, text } = await run.act(action, { task, state }, describeSender(request));
     return headers.accept?.includes("text/html") === true ? [status, HTML, formatAnswerPage(text)] : say(status, text);
 }
 
@@ -67,7 +73,7 @@ async function answerTasks(
     { path, query }: HttpRequest,
 ): Promise<Answer> {
     const [state, after] = [query.get("state") ?? "", query.get("after") ?? ""];
-    if (!["", ...TASK_STATES].includes(state)) return say(400, `The state must be one of ${TASK_STATES.join(", ")}.`);
+    if (!["", ...TASK_STATES].includes(state)) return NO_SUCH_STATE;
     const list = after === "" || TASK_ID.test(after) ? await listTasks(run, folder, state, after) : undefined;
     if (list === undefined) return NO_SUCH_TASK;
     return path === "/tasks"
@@ -80,6 +86,9 @@ function answerFile(folder: string | undefined, path: string): Answer | FileAnsw
     const record = RECORDS[path];
     if (folder !== undefined && record !== undefined) return { file: join(folder, record) };
     if (folder === undefined || !SERVED_FILE.test(path)) return notFound;
+    // A run that an earlier version has reopened still has the list from its previous end.
+    if (path === "/results.sha256" && !existsSync(join(folder, "summary.json")))
+        return say(404, "The run has not ended, so it has no list of checksums.");
     const file = join(folder, path.replace(/^\/failed\//, "/_failed/"));
     const found = lstatSync(file, { throwIfNoEntry: false });
     // Other links could lead to a credential.

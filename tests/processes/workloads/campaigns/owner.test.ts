@@ -1,5 +1,5 @@
 /** What a campaign's owner can do with its token, by HTTP and in a browser. */
-import { symlinkSync } from "node:fs";
+import { existsSync, symlinkSync, writeFileSync } from "node:fs";
 import type { TaskList } from "../../../../clients/batch/types";
 import { Browser, browserProgram } from "../../../support/browser";
 import { campaignTest, production, TOKEN, waitFor } from "../../../support/campaignBed";
@@ -41,6 +41,47 @@ campaignTest("a retry says so if nothing has failed", async (bed) => {
     const answer = await bed.ask("retry", { method: "POST" });
     expect(answer.status).toBe(200);
     expect(await answer.text()).toContain("There are no failed tasks to retry.");
+});
+
+campaignTest("the buttons of an outdated list leave a finished task alone", async (bed) => {
+    await bed.start(production(1, waitFor("go")));
+    bed.addWorker();
+    await bed.until(({ tasks }) => tasks.running === 1);
+    const page = await bed.get("tasks?state=running");
+    const buttons = [...page.matchAll(/action="(\w+\?task=[^"]+)"/g)].map(([, url = ""]) =>
+        url.replace(/&[#\w]+;/, "&"),
+    );
+    expect(buttons).toHaveLength(2);
+    bed.write("go");
+    await bed.ended();
+    for (const button of buttons) {
+        const answer = await bed.ask(button, { method: "POST" });
+        expect([answer.status, await answer.text()]).toEqual([409, expect.stringContaining("job-000001 has finished")]);
+    }
+    expect([bed.read("results/job-000001.out"), bed.starts()]).toEqual(["101\n", ["1 a"]]);
+    const wrong = ["retry?task=job-000001&state=failed", "retry?task=job-000001&state=gone", "cancel?state=running"];
+    expect(await Promise.all(wrong.map(bed.post))).toEqual([409, 400, 400]);
+    expect(await bed.post("retry?task=job-000001")).toBe(200);
+});
+
+campaignTest("a run that goes on again has no checksums until it ends", async (bed) => {
+    await bed.run(
+        production(2, `[ {job} = 1 ] || { [ -e $BED/repaired ] || exit 9; ${waitFor("go")}; }`, { retries: 0 }),
+    );
+    const partial = await bed.get("results.sha256");
+    expect(partial.match(/job-\d+/g)).toEqual(["job-000001"]);
+    bed.write("repaired");
+    expect(await bed.post("retry?task=job-000002&state=failed")).toBe(200);
+    expect(existsSync(bed.current("results.sha256"))).toBe(false);
+    // As an earlier version has left it.
+    writeFileSync(bed.current("results.sha256"), partial);
+    expect((await bed.ask("results.sha256")).status).toBe(404);
+    await bed.until(({ tasks }) => tasks.running === 1);
+    expect(await bed.post("retry?task=job-000002&state=failed")).toBe(409);
+    expect(await bed.post("retry?task=job-000002&state=running")).toBe(200);
+    bed.write("go");
+    await bed.ended();
+    expect((await bed.get("results.sha256")).match(/job-\d+/g)).toEqual(["job-000001", "job-000002"]);
 });
 
 campaignTest("long lists come in pages", async (bed) => {

@@ -42,7 +42,7 @@ def handle(run: Run, request: Json) -> Json:
     if "settings" in request:
         run.reconfigure(request["settings"])
     elif "action" in request:
-        status, text = run.act(request["action"], request.get("task"))
+        status, text = run.act(request["action"], request.get("task"), request.get("state"))
     elif "workerEnds" in request:
         run.explain_losses(request["workerEnds"])
     else:

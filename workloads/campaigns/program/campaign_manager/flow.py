@@ -13,7 +13,7 @@ from .record import Record
 
 PENDING = ("queued", "retry", "handed")
 # What a finished run has. They would mislead while it goes on.
-FINAL_FILES = ("_outputs", "summary.json", "summary.html", "summary.svg")
+FINAL_FILES = ("results.sha256", "_outputs", "summary.json", "summary.html", "summary.svg")
 
 
 class Flow:

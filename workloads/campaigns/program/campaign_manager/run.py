@@ -206,10 +206,10 @@ class Run:
     def explain_losses(self, worker_ends: List[Json]) -> None:
         self._dispatcher.starts.explain(worker_ends, self._engine.names.find)
 
-    def act(self, action: str, task_id: Optional[str]) -> Answer:
-        """`ACTIONS` in clients/batch/types.ts."""
+    def act(self, action: str, task_id: Optional[str], meant_for: Optional[str] = None) -> Answer:
+        """`ACTIONS` in clients/batch/types.ts. With `meant_for`, one of `TASK_STATES`, the task must be in it."""
         if task_id is not None:
-            return self._act_on_task(action, task_id)
+            return self._act_on_task(action, task_id, meant_for)
         if action == "verify":
             self._audit = audit.check_results(self._flow, is_requested=True)
             return 200, audit.describe_request(self._flow)
@@ -238,14 +238,18 @@ class Run:
         self._flow.reconsider_all()
         return count
 
-    def _act_on_task(self, action: str, task_id: str) -> Answer:
+    def _act_on_task(self, action: str, task_id: str, meant_for: Optional[str]) -> Answer:
         task = self._record.find(task_id)
         if task is None or not self._flow.plan.has(task["key"]):
             return 404, "The campaign has no such task."
         key, dispatcher = task["key"], self._dispatcher
         is_running = key in dispatcher.running
+        state = "running" if is_running else task["state"] if task["state"] in ("failed", "done") else "waiting"
+        if meant_for not in (None, state):
+            now = {"done": "has finished", "failed": "has failed"}.get(state, f"is {state}")
+            return 409, f"{task_id} {now}. The request was for a {meant_for} task, so nothing was changed."
         if action == "retry":
-            if not is_running and task["state"] not in ("failed", "done"):
+            if state == "waiting":
                 return 409, f"{task_id} has not started."
             if is_running:
                 dispatcher.end(key, "its owner restarted it", is_final=True)
