@@ -22,6 +22,7 @@ export interface ManagerSettings extends Omit<Campaign, "work" | "assignment">, 
     readonly files: readonly string[];
     /** Paths by variable. */
     readonly credentials: Readonly<Record<string, string>>;
+    readonly trustedRedirects: Work["trustedRedirects"];
     readonly onWorkers: Work["requires"]["onWorkers"];
     /** URL of the run's own folder. */
     readonly upload: string | undefined;
@@ -66,6 +67,7 @@ export function toManagerSettings(campaign: Campaign, runFolder: string): Manage
         window: kind === "production" ? work.chunk : undefined,
         files: work.files.map((file) => basename(file)),
         credentials: Object.fromEntries(credentials.map((item) => [item.variable, credentialCopy(campaign, item)])),
+        trustedRedirects: work.trustedRedirects,
         onWorkers: work.requires.onWorkers,
         upload: upload === undefined ? undefined : `${upload.replace(/\/$/, "")}/${basename(runFolder)}`,
         transfersUrl: formatTransfersUrl(campaign),

@@ -77,6 +77,7 @@ const taskCredential = z
 /** Without a login or a query, which could carry secrets into logs. */
 const XROOTD_URL = /^x?roots?:\/\/(?:[\w.-]+|\[[\da-fA-F:]+\])(?::\d{1,5})?\/\/[^\s'"?\\]*$/;
 const HTTPS_URL = /^https:\/\/(?:[\w.-]+|\[[\da-fA-F:]+\])(?::\d{1,5})?\/[^\s'"?#\\]*$/;
+const REDIRECT_TARGET = /^https?:\/\/(?:(?:\*\.)?[a-z\d_-]+(?:\.[a-z\d_-]+)*|\[[\da-f:]+\])$/;
 const STORAGE_URL = new RegExp(`${XROOTD_URL.source}|${HTTPS_URL.source}`);
 const URL_FORM =
     "like root://HOST[:PORT]//PATH (with two slashes before the path) or https://HOST[:PORT]/PATH, with no login or query";
@@ -113,6 +114,16 @@ const common = {
         .array(taskCredential)
         .optional()
         .describe("Credentials for the tasks. Renewing one does not start a new run. Default: none."),
+    trustedRedirects: z
+        .array(
+            z.string().regex(REDIRECT_TARGET, {
+                error: "must be like https://HOST or https://*.DOMAIN (or http://), in lower case, with no port or path",
+            }),
+        )
+        .optional()
+        .describe(
+            "Other hosts to which `https://` storage may redirect. `https://HOST` and `https://*.DOMAIN` get the token if they demand it. `http://HOST` and `http://*.DOMAIN` allow unencrypted transfers, without the token. Default: none.",
+        ),
     upload: z
         .string()
         .regex(STORAGE_URL, { error: `must be ${URL_FORM}` })

@@ -42,10 +42,26 @@ _have_same_name() {
     [ "${1##*/}" = "${2##*/}" ]
 }
 
+# URL. Prints SCHEME://HOST, or nothing if the URL has a login or anything else that could disguise its host.
+_print_host() {
+    printf '%s\n' "$1" | LC_ALL=C tr '[:upper:]' '[:lower:]' |
+        LC_ALL=C sed -nE 's#^(https?://([a-z0-9._-]+|\[[0-9a-f:]+\]))(:[0-9]+)?([/?].*)?$#\1#p'
+}
+
+# SCHEME://HOST URL. Whether the user has named the host: in the URL, or in $_trusted_redirects.
+_is_named() (
+    set -f
+    for _entry in $(_print_host "$2") ${_trusted_redirects:-}; do
+        case $1 in "$_entry") return 0 ;; esac
+        case $_entry in *://\*.*) case $1 in "${_entry%%\**}"*"${_entry#*\*}") return 0 ;; esac ;; esac
+    done
+    return 1
+)
+
 # URL OUTPUT OPTION... Follows redirects, and sets $_code, $_type, $_bytes and $_reached from the last answer. $_via describes the redirect.
-# Storage often hands a file's transfer to another server. That one gets the token if it demands one, and is reached by HTTPS alone.
+# Storage often hands a file's transfer to another server. That one gets the token if it demands one, is named, and is reached by HTTPS alone.
 _request() {
-    _asked=$1 _reached=$1 _output=$2 _token=${BEARER_TOKEN_FILE:-} _token_on_demand=${BEARER_TOKEN_FILE:-} _via=
+    _asked=$1 _reached=$1 _output=$2 _token=${BEARER_TOKEN_FILE:-} _token_on_demand=${BEARER_TOKEN_FILE:-} _via='' _advice=
     _server=${1#https://} && _server=https://${_server%%/*}
     shift 2
     for _ in 1 2 3 4 5 6 7 8 9 10 11 12; do
@@ -71,7 +87,17 @@ END
                 echo "the server answered with a redirect to ${_next%%\?*}, which may be a login page; check the credentials" >&2
                 return 22
             fi
-            _reached=$_next _token=
+            _reached=$_next _token='' _next_host=$(_print_host "$_next")
+            if ! _is_named "$_next_host" "$_asked"; then
+                _token_on_demand='' _advice="; if you trust it, add ${_next_host:-its host} to trustedRedirects"
+                case $_reached in
+                https://*) ;;
+                *)
+                    echo "the server answered with a redirect to ${_next%%\?*}, which is not encrypted$_advice" >&2
+                    return 22
+                    ;;
+                esac
+            fi
             case $_reached in
             "$_server"/*) _token=${BEARER_TOKEN_FILE:-} ;;
             https://*) _have_same_name "$_asked" "$_reached" || _token_on_demand= ;;
@@ -85,7 +111,7 @@ END
         *) break ;;
         esac
     done
-    [ -n "$_token" ] || [ -z "${BEARER_TOKEN_FILE:-}" ] || _via="$_via, which does not get the token"
+    [ -n "$_token" ] || [ -z "${BEARER_TOKEN_FILE:-}" ] || _via="$_via, which does not get the token$_advice"
     echo "the server answered $_code$_via" >&2
     return 22
 }

@@ -38,12 +38,14 @@ export interface LocalTask {
     readonly values: Readonly<Record<string, string | undefined>>;
     readonly files: readonly TaskFile[];
     readonly release: string | undefined;
+    readonly trustedRedirects: readonly string[] | undefined;
     /** That of the site's workers. */
     readonly environment: Readonly<Record<string, string>>;
 }
 
-async function fillSandbox(sandbox: string, { id, stage, values, files, release }: LocalTask): Promise<void> {
-    const steps = [`_task=${id}`];
+async function fillSandbox(sandbox: string, task: LocalTask): Promise<void> {
+    const { id, stage, values, files, release, trustedRedirects = [] } = task;
+    const steps = [`_task=${id}`, `_trusted_redirects=${quoteForShell(trustedRedirects.join(" "))}`];
     mkdirSync(join(sandbox, "job"), { recursive: true });
     mkdirSync(join(sandbox, "_tmp"));
     for (const { location, name } of files) {

@@ -130,6 +130,7 @@ interface Trial {
 /** @param merges whether a production's merge runs too, on the one result */
 async function runTrial(campaign: TrialCampaign, trial: Trial, merges = false): Promise<TrialResult> {
     const { name, work } = campaign;
+    const { trustedRedirects } = work;
     const { site, options } = trial;
     if (work.kind === "production" && options.input !== undefined) throw new UsageError("--input needs a validation");
     const number = chooseNumber(work, options.task);
@@ -178,7 +179,7 @@ async function runTrial(campaign: TrialCampaign, trial: Trial, merges = false): 
         };
         const task = await runLocalTask(
             folder,
-            { id, stage, values, files: [...files, ...inputs, ...references], release, environment },
+            { id, stage, values, files: [...files, ...inputs, ...references], release, trustedRedirects, environment },
             options,
         );
         tasks.push(task);

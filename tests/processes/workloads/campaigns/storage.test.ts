@@ -64,6 +64,8 @@ ${on("PUT", "^/(in-place|lost|stale)/ - [R=204,L]")}
 ${on("GET", "^/write-only/ - [F]")}
 ${on("HEAD", "^/no-head/ - [R=405,L]")}
 RewriteRule ^/(pool|signed)/ https://127.0.0.1:${String(pool)}%{REQUEST_URI}?key=s3cret [R=307,L]
+RewriteRule ^/(signed-)?stranger/ https://localhost:${String(pool)}%{REQUEST_URI} [R=307,L]
+RewriteRule ^/signed-plain/ http://127.0.0.1:${String(plain)}%{REQUEST_URI}?key=s3cret [R=307,L]
 RewriteRule ^/elsewhere/ https://127.0.0.1:${String(pool)}/sso [R=307,L]
 RewriteRule ^/plain/ http://127.0.0.1:${String(plain)}%{REQUEST_URI} [R=307,L]
 RewriteRule ^/loop/ %{REQUEST_URI} [R=307,L]
@@ -81,10 +83,10 @@ ${guard}
 `;
 }
 
-function apacheTest(name: string, body: (bed: CampaignBed, url: string) => Promise<void> | void): void {
+function apacheTest(name: string, body: (bed: CampaignBed, url: string) => Promise<void>): void {
     const run = async (bed: CampaignBed): Promise<void> => {
         const request =
-            "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=store -keyout key -out cert -addext subjectAltName=IP:127.0.0.1";
+            "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=store -keyout key -out cert -addext subjectAltName=IP:127.0.0.1,DNS:localhost";
         execFileSync("openssl", request.split(" "), { cwd: bed.dir, stdio: "ignore" });
         mkdirSync(bed.path("store"));
         bed.write("store/login.html", PAGE);
@@ -105,7 +107,7 @@ function store(bed: CampaignBed, path: string, content: string): void {
 }
 
 /** Runs steps as a task does, but without a worker. @returns their last line if they fail */
-function runSteps(bed: CampaignBed, steps: string): string | undefined {
+async function runSteps(bed: CampaignBed, steps: string): Promise<string | undefined> {
     const [program, cwd] = [join(__dirname, "../../../../workloads/campaigns/program"), bed.path("task")];
     rmSync(cwd, { recursive: true, force: true });
     mkdirSync(cwd);
@@ -115,22 +117,30 @@ function runSteps(bed: CampaignBed, steps: string): string | undefined {
     );
     bed.write("task/_steps.sh", `${readFileSync(join(program, "transfer.sh"), "utf8")}\n${steps}`);
     const secrets = { BEARER_TOKEN_FILE: bed.path("token"), CURL_CA_BUNDLE: bed.path("cert") };
-    const { status } = spawnSync("sh", ["_task.sh"], { cwd, env: { ...process.env, ...secrets, no_proxy: "*" } });
+    const task = spawn("sh", ["_task.sh"], {
+        cwd,
+        env: { ...process.env, ...secrets, no_proxy: "*" },
+        stdio: "ignore",
+    });
+    await once(task, "exit");
     const log = readFileSync(join(cwd, "_log"), "utf8");
     expect(log).not.toMatch(/s3cret|signature/);
-    return status === 0 ? undefined : log.trim().split("\n").at(-1);
+    return task.exitCode === 0 ? undefined : log.trim().split("\n").at(-1);
 }
 
 /** The file must be either on the server with a receipt, or still in the task's folder. */
-function upload(bed: CampaignBed, url: string, folder: string, bytes: number): string {
-    const failure = runSteps(bed, `head -c ${bytes} /dev/zero >_out/file; _upload _out ${url}/${folder} file`);
+async function upload(bed: CampaignBed, url: string, folder: string, bytes: number, trusted = ""): Promise<string> {
+    const failure = await runSteps(
+        bed,
+        `_trusted_redirects='${trusted}'; head -c ${bytes} /dev/zero >_out/file; _upload _out ${url}/${folder} file`,
+    );
     expect(readdirSync(bed.path("task/_out"))).toEqual([failure === undefined ? "file_uploaded" : "file"]);
     if (failure === undefined)
         expect(readFileSync(bed.path("store", folder, "file")).equals(Buffer.alloc(bytes))).toBe(true);
     return failure?.replace(/^the upload to \S+ failed: /, "") ?? "stored";
 }
 
-apacheTest("an upload counts only if the server has the file", (bed, url) => {
+apacheTest("an upload counts only if the server has the file", async (bed, url) => {
     const cases: [folder: string, bytes: number, ending: RegExp][] = [
         ...["new/run", "pool/run", "signed/run", "write-only", "no-head"].flatMap((folder) =>
             [5, LARGE].map((bytes): [string, number, RegExp] => [folder, bytes, /^stored$/]),
@@ -143,13 +153,13 @@ apacheTest("an upload counts only if the server has the file", (bed, url) => {
         ["lost", LARGE, /does not confirm.* 404/],
         ["stale", 5, /other bytes/],
         ["elsewhere", 5, /403 after a redirect to \S+sso, which does not get the token/],
-        ["plain", 5, /403 after a redirect to http:\S+, which does not get the token/],
+        ["plain", 5, /redirect to http:\S+, which is not encrypted/],
         ["loop", 5, /307 after a redirect/],
     ];
     bed.write("expired");
     store(bed, "stale/file", "older");
     for (const [folder, bytes, ending] of cases)
-        expect([folder, bytes, upload(bed, url, folder, bytes)]).toEqual([
+        expect([folder, bytes, await upload(bed, url, folder, bytes)]).toEqual([
             folder,
             bytes,
             expect.stringMatching(ending),
@@ -160,16 +170,68 @@ apacheTest("an upload counts only if the server has the file", (bed, url) => {
     expect([...new Set(elsewhere.map((line) => line.split(/[ /]+/)[1]))]).toEqual(["pool"]);
 });
 
-apacheTest("a login page is no input, but a stored page is", (bed, url) => {
+apacheTest(
+    "a redirect takes the token only to a named host, and a file into HTTP only if that is allowed",
+    async (bed, url) => {
+        const stranger = /does not get the token; if you trust it, add https:\/\/localhost to trustedRedirects$/;
+        const plain = /is not encrypted; if you trust it, add http:\/\/127.0.0.1 to trustedRedirects$/;
+        expect(await runSteps(bed, `_download ${url}/stranger/input in/file`)).toMatch(stranger);
+        expect(await runSteps(bed, `_download ${url}/signed-plain/input in/file`)).toMatch(plain);
+        expect(await upload(bed, url, "stranger", 5, "http://localhost")).toMatch(stranger);
+        expect(await upload(bed, url, "signed-plain", 5, "https://127.0.0.1")).toMatch(plain);
+        expect(existsSync(bed.path("store/signed-plain/file"))).toBe(false);
+        expect(await upload(bed, url, "signed-stranger", 5)).toBe("stored");
+        expect(await upload(bed, url, "signed-plain", 5, "http://127.0.0.1")).toBe("stored");
+        expect(await upload(bed, url, "plain", 5, "http://127.0.0.1")).toMatch(/403 .* does not get the token$/);
+        const withToken = readFileSync(bed.path("requests"), "utf8")
+            .split("\n")
+            .filter((line) => line.includes(TOKEN));
+        expect(new Set(withToken.map((line) => line.split(" ")[0]))).toEqual(new Set([new URL(url).port]));
+        expect(await upload(bed, url, "stranger", 5, "https://other.test https://localhost")).toBe("stored");
+    },
+);
+
+campaignTest("a host cannot pass for a named one", async (bed) => {
+    const isNamed = async (target: string): Promise<boolean> =>
+        (await runSteps(
+            bed,
+            `_trusted_redirects='https://*.disks.test https://[::1]'
+            _is_named "$(_print_host '${target}')" https://door.test:8443/file || _fail 1 unnamed`,
+        )) === undefined;
+    const named = ["https://door.test/f", "https://A.b.Disks.test:1094/f?a=b", "https://[::1]:8443/f"];
+    const others = [
+        "http://a.disks.test/f",
+        "https://a.door.test/f",
+        "https://otherdisks.test/f",
+        "https://a.disks.test.other.test/f",
+        "https://door.test:8443@other.test/f",
+        ...["/", "?", "#", "\\"].map((mark) => `https://other.test${mark}.disks.test/f`),
+    ];
+    for (const target of [...named, ...others])
+        expect([target, await isNamed(target)]).toEqual([target, named.includes(target)]);
+});
+
+apacheTest("a begun run continues when its storage's disk server becomes trusted", async (bed, url) => {
+    const credentials = [{ file: bed.path("token"), variable: "BEARER_TOKEN_FILE" }];
+    const settings = { retries: 0, upload: `${url}/stranger`, credentials };
+    bed.addWorker("a", 1, { CURL_CA_BUNDLE: bed.path("cert") });
+    expect(await bed.run(production(1, ":", settings))).toMatchObject({ state: "failed" });
+    const trusting = production(1, ":", { ...settings, trustedRedirects: ["https://localhost"] });
+    const [result] = (await bed.run(trusting)).summary?.results ?? [];
+    expect(readFileSync(result?.url?.replace(url, bed.path("store")) ?? "", "utf8")).toBe("101\n");
+    expect(bed.starts()).toEqual(["1 a"]);
+});
+
+apacheTest("a login page is no input, but a stored page is", async (bed, url) => {
     bed.write("expired");
     for (const path of ["a.root", "report.html", "pool/a.root", "signed/a.root"]) {
         store(bed, path, PAGE);
-        expect([path, runSteps(bed, `_download ${url}/${path} in/file`)]).toEqual([path, undefined]);
+        expect([path, await runSteps(bed, `_download ${url}/${path} in/file`)]).toEqual([path, undefined]);
         expect(readFileSync(bed.path("task/in/file"), "utf8")).toBe(PAGE);
     }
     for (const folder of ["session", "302", "302-text", "in-place"])
         for (const path of [`${folder}/a.root`, `${folder}/report.html`])
-            expect([path, runSteps(bed, `_download ${url}/${path} in/file`)]).toEqual([
+            expect([path, await runSteps(bed, `_download ${url}/${path} in/file`)]).toEqual([
                 path,
                 expect.stringContaining("may be a login page"),
             ]);
@@ -213,11 +275,10 @@ campaignTest(
                 bed,
                 port,
                 ["xrootd", "-p", String(port), "-a", bed.dir, "-c", config, bed.path("store")],
-                () => {
-                    expect(upload(bed, `root://127.0.0.1:${port}/${bed.path("store")}`, String(port), LARGE)).toBe(
-                        ending,
-                    );
-                    return Promise.resolve();
+                async () => {
+                    expect(
+                        await upload(bed, `root://127.0.0.1:${port}/${bed.path("store")}`, String(port), LARGE),
+                    ).toBe(ending);
                 },
             );
         }

@@ -41,9 +41,22 @@ test("the order of files and outputs, and other spellings, start no new run", ()
     expect(withFanIn("merge", 2)).not.toBe(withFanIn("merge", 3));
 });
 
+test.each([
+    "example.org",
+    "https://*",
+    "https://*example.org",
+    "https://h:443",
+    "https://h/",
+    "https://a b",
+    "root://h",
+])("%s is refused in trustedRedirects", (entry) => {
+    expect(() => production({ trustedRedirects: [entry] })).toThrow("must be like https://HOST");
+});
+
 test("a run continues with other limits, more jobs or a merge, but not with another program", () => {
     const limits = {
         retries: 9,
+        trustedRedirects: ["https://*.example.org"],
         resources: { cores: 4 },
         requires: { freeMiB: 1 },
         timeLimitSec: 5,

@@ -107,6 +107,8 @@ def begin_order(plan: Plan, key: int, inputs: List[Input], terms: Terms) -> Draf
     if plan.upload_url(key) or any(is_url(item.location) for item in inputs):
         draft.order.files["_transfer.sh"] = f"{SCRIPTS}/_transfer.sh"
         draft.steps.append(". ./_transfer.sh")
+        trusted = " ".join(plan.settings.get("trustedRedirects", []))
+        draft.steps.append(f"_trusted_redirects={call(trusted)}")
     on_workers = plan.settings.get("onWorkers")
     if on_workers:
         draft.add("_wait_for", on_workers["lagSec"], "lagSec", *on_workers["paths"])
