@@ -19,6 +19,8 @@ export interface CloudState {
     readonly servers: ReadonlyMap<string, ExistingServer>;
     /** Names of the projects whose cloud did not answer. */
     readonly unreachable: ReadonlySet<string>;
+    /** Hosts whose server may exist, although it is not in `servers`. */
+    readonly unanswered: ReadonlySet<string>;
     readonly rules: NonNullable<CheckCloudResult["rules"]>;
 }
 
@@ -77,6 +79,7 @@ export async function checkClouds(plan: OpenStackPlan, run: CloudRun): Promise<C
     return {
         servers: new Map(results.flatMap(({ servers }) => servers).map((server) => [server.name, server])),
         rules: Object.fromEntries(results.flatMap(({ rules = {} }) => Object.entries(rules))),
+        unanswered: new Set(results.flatMap(({ unanswered = [] }) => unanswered)),
         unreachable: new Set(results.flatMap(({ project, unreached }) => (unreached === undefined ? [] : project))),
     };
 }

@@ -284,10 +284,10 @@ function sortBastionsFirst(instances: readonly InstancePlan[], first: string | u
  */
 function replacementTrigger(
     { host, project, fate }: InstancePlan,
-    { servers, unreachable }: CloudState,
+    { servers, unreachable, unanswered }: CloudState,
     recordedId?: string,
 ): string | null {
-    if (unreachable.has(project)) return null;
+    if (unreachable.has(project) || unanswered.has(host)) return null;
     const server = servers.get(host);
     if (server?.status === "ERROR") return server.id;
     if (fate === "lost" && recordedId !== undefined) return recordedId;

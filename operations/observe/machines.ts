@@ -55,7 +55,8 @@ export async function readMachineStates(
     plan: SitePlan,
     hosts: ReadonlySet<string>,
     readState: () => Promise<readonly RecordedResource[]>,
-    connect: (cloud: CloudRef) => Pick<OpenStack, "getProject" | "listServers"> = (cloud) => new HttpOpenStack(cloud),
+    connect: (cloud: CloudRef) => Pick<OpenStack, "getProject" | "listServers" | "getServer"> = (cloud) =>
+        new HttpOpenStack(cloud),
 ): Promise<MachineStates> {
     const instances = plan.instances.filter(({ host }) => hosts.has(host));
     const states = new Map<string, MachineState>();
@@ -70,10 +71,15 @@ export async function readMachineStates(
         // With the credentials of another project, every machine would seem deleted.
         const identity = readProjectIdentity(resources, project.name);
         const isSitesProject = identity?.id === id && identity.region === region;
-        for (const { host } of own) {
-            const server = servers.find((one) => one.id === recorded.get(host)?.id);
-            if (server !== undefined || isSitesProject) states.set(host, stateOf(server));
-        }
+        await Promise.allSettled(
+            own.map(async ({ host }) => {
+                const instance = recorded.get(host)?.id ?? "";
+                const listed = servers.find((one) => one.id === instance);
+                // Nova's list leaves out the servers of a cell that is down.
+                if (listed !== undefined || isSitesProject)
+                    states.set(host, stateOf(listed ?? (await api.getServer(instance))));
+            }),
+        );
     };
     await Promise.allSettled((plan.openstack?.projects ?? []).map(readProject));
     return states;

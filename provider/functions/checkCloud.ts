@@ -88,6 +88,8 @@ export interface ServerSummary {
 export interface CheckCloudResult {
     /** Why the servers could not be listed; undefined when they were. */
     readonly unreached?: string;
+    /** Hosts whose recorded server Nova neither lists nor answers for. @default - none */
+    readonly unanswered?: readonly string[];
     /** Why other checks were left out. */
     readonly unchecked?: string;
     readonly problems: readonly string[];
@@ -128,6 +130,21 @@ function matchServers(servers: readonly Server[], { machines, mark }: CheckCloud
             return server === undefined ? [] : [[name, server] as const];
         }),
     );
+}
+
+/** Nova's list silently leaves out the servers of a cell that is down, but a request for one of them fails. */
+async function findServers(api: OpenStack, args: CheckCloudArgs): Promise<{ servers: Servers; unanswered: string[] }> {
+    const servers = new Map(matchServers(await api.listServers(), args));
+    const unanswered: string[] = [];
+    await Promise.all(
+        args.machines.map(async ({ name, recorded }) => {
+            if (recorded === undefined || servers.has(name)) return;
+            const server = await lookUp(api.getServer(recorded.id));
+            if (server.kind === "unknown") unanswered.push(name);
+            else if (server.value !== undefined) servers.set(name, server.value);
+        }),
+    );
+    return { servers, unanswered };
 }
 
 async function readComputeFacts(
@@ -279,22 +296,29 @@ const summarizeServers = (servers: Servers, facts: Lookup<ComputeFacts>): Server
 /** Checks one project. Failed requests are part of the result, not an error. */
 export async function inspectProject(openstack: () => OpenStack, args: CheckCloudArgs): Promise<CheckCloudResult> {
     const { project, networks = [], securedNetworks = [] } = args;
-    const machines = args.machines.filter(({ isKept }) => isKept !== true);
     const unchecked: string[] = [];
     const onMissing = (reason: string): void => void unchecked.push(reason);
     const session = Promise.resolve().then(openstack);
     const [listed, facts] = await Promise.all([
-        lookUp(session.then((api) => api.listServers())),
+        lookUp(session.then((api) => findServers(api, args))),
         lookUp(session.then((api) => readComputeFacts(api, args, onMissing))),
     ]);
     if (listed.kind === "unknown") {
         noteTerms(args, listed.reason);
         return { unreached: listed.reason, problems: [], servers: [] };
     }
-    const servers = matchServers(listed.value, args);
+    const { servers, unanswered } = listed.value;
+    const silence = unanswered.length === 0 ? {} : { unanswered };
+    const answered = args.machines.filter(({ name }) => !unanswered.includes(name));
+    const machines = answered.filter(({ isKept }) => isKept !== true);
+    for (const machine of args.machines.filter(({ name }) => unanswered.includes(name))) {
+        const reason = `Nova does not answer for ${machine.name}`;
+        onMissing(reason);
+        noteTerms({ ...args, machines: [machine] }, reason);
+    }
     if (facts.kind === "unknown") {
-        noteTerms(args, facts.reason, servers);
-        return { unchecked: facts.reason, problems: [], servers: summarizeServers(servers, facts) };
+        noteTerms({ ...args, machines: answered }, facts.reason, servers);
+        return { ...silence, unchecked: facts.reason, problems: [], servers: summarizeServers(servers, facts) };
     }
     const api = await session;
     const [needs, rules] = await Promise.all([
@@ -305,7 +329,7 @@ export async function inspectProject(openstack: () => OpenStack, args: CheckClou
         findShortfalls(addNeeds(needs, countGrowth(machines, servers, facts.value, bound)), facts.value.usage);
     const [shortfall] = listShortfalls("most");
     noteTerms(
-        args,
+        { ...args, machines: answered },
         shortfall === undefined ? findExceededQuota(facts.value) : `up to ${shortfall}`,
         servers,
         facts.value,
@@ -326,6 +350,7 @@ export async function inspectProject(openstack: () => OpenStack, args: CheckClou
     for (const obstacle of obstacles)
         if (obstacle !== undefined) missing.add(`${obstacle.reason}\n  fix: ${obstacle.fix}`);
     return {
+        ...silence,
         unchecked: unchecked[0],
         rules,
         foreignNetworks: networks.length === 0 ? undefined : await findForeignNetworks(api, networks),

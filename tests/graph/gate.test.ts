@@ -154,6 +154,19 @@ describe("the cloud", () => {
         expect(await simulation.up(site)).toMatchObject({ errors: [], steps: [] });
     });
 
+    test.each(["answers", "fails"])(
+        "a machine that Nova's list leaves out stays if a request for it %s",
+        async (answer) => {
+            changeServer("m2", { status: "ERROR" });
+            expect(listDeleted(await simulation.up(site))).toEqual(["m2"]);
+            simulation.world.unlisted = ["m2"];
+            const requests = answer === "fails" ? failing(/^cloud: server$/) : new Requests();
+            expect(await simulation.up(site, {}, requests)).toMatchObject({ errors: [], steps: [] });
+            simulation.world.unlisted = [];
+            expect(await simulation.up(site)).toMatchObject({ errors: [], steps: [] });
+        },
+    );
+
     test("a project that is over its quota keeps its machines", async () => {
         simulation.world.ramQuotaMiB = 6 * 1024 - 1;
         expect(await simulation.up(site, instancesOf("w1"))).toMatchObject(refused(/over its quota/));

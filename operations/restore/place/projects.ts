@@ -3,6 +3,7 @@ import type { RecordedResource } from "../../../clients/pulumiState";
 import { asObject, asString } from "../../../common/json";
 import { cloudRef } from "../../../provider/sdk/cloudRef";
 import { nameOf, withoutStack } from "../../../provider/urn";
+import { readMachines } from "../../../site/deployed/machines";
 import { localName, readPlace } from "../../../site/deployed/place";
 import { selectSiteResources } from "../../../site/deployed/record";
 import { listFoundation } from "../../../stack/program/targets";
@@ -36,8 +37,16 @@ export async function surveyCloud(site: RescueSite, resources: Resources, connec
         const isElsewhere = recorded !== undefined && namesOtherProject(recorded.inputs?.["cloud"], cloudRef(project));
         const region = project.region ?? (isElsewhere ? undefined : readPlace(own).regions[project.name]);
         const api = connect(cloudRef({ ...project, region }));
-        survey.projectIds.set(project.name, (await api.getProject()).id);
+        const { id: projectId } = await api.getProject();
+        survey.projectIds.set(project.name, projectId);
         for (const { id } of await api.listServers()) survey.ids.add(id);
+        // Nova's list leaves out the servers of a cell that is down, but a request for one of them fails.
+        const isRecorded = recorded?.outputs?.["projectId"] === projectId;
+        for (const [host, { id }] of isRecorded ? readMachines(own) : []) {
+            const isUnlisted =
+                !survey.ids.has(id) && instances.some((one) => one.host === host && one.project === project.name);
+            if (isUnlisted && (await api.getServer(id)) !== undefined) survey.ids.add(id);
+        }
         if (instances.some((instance) => instance.project === project.name && instance.dataVolume !== undefined))
             for (const { id } of await api.listVolumes()) survey.ids.add(id);
     }

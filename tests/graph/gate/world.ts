@@ -21,6 +21,8 @@ interface Installed {
 }
 
 export interface World extends Project {
+    /** Hosts that Nova's list leaves out. */
+    unlisted?: string[];
     /** By host and kind. */
     services: Record<string, Record<string, Installed | undefined>>;
     /** What the masters know, by host. */
@@ -87,7 +89,13 @@ export function failCloud(fault: Fault): never {
 }
 
 export function connectCloud(world: World, requests: Requests): OpenStack {
-    const cloud = connectOpenStack(world, { deleteServer: (id) => Promise.resolve(deleteServer(world, id)) });
+    const cloud = connectOpenStack(world, {
+        listServers: (part = "") =>
+            Promise.resolve(
+                world.servers.filter(({ name }) => name.includes(part) && world.unlisted?.includes(name) !== true),
+            ),
+        deleteServer: (id) => Promise.resolve(deleteServer(world, id)),
+    });
     return requests.wrap("cloud", cloud, failCloud);
 }
 

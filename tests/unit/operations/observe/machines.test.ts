@@ -1,3 +1,4 @@
+import type { OpenStack } from "../../../../clients/openstack/client";
 import { makeAnswer } from "../../../../operations/diagnose/answer";
 import { addMachineStates } from "../../../../operations/diagnose/machines";
 import { readMachineStates } from "../../../../operations/observe/machines";
@@ -15,7 +16,11 @@ const servers = [
     { id: "a namesake", name: "vm2", status: "ACTIVE", metadata: {} },
 ];
 
-const read = (id: string, listServers = () => Promise.resolve(servers)) =>
+const read = (
+    id: string,
+    listServers = () => Promise.resolve(servers),
+    getServer: OpenStack["getServer"] = () => Promise.resolve(undefined),
+) =>
     readMachineStates(
         plan,
         new Set(["vm1", "vm2", "bm1"]),
@@ -23,6 +28,7 @@ const read = (id: string, listServers = () => Promise.resolve(servers)) =>
         () => ({
             getProject: () => Promise.resolve({ id, name: "" }),
             listServers,
+            getServer,
         }),
     );
 
@@ -33,6 +39,15 @@ test("machines are found by their recorded ids", async () => {
 test("neither another project nor a cloud that fails makes them seem deleted", async () => {
     expect((await read("other", () => Promise.resolve([]))).size).toBe(0);
     expect((await read("ours", () => Promise.reject(new Error("503")))).size).toBe(0);
+});
+
+test("nor does a list that leaves them out", async () => {
+    const states = await read(
+        "ours",
+        () => Promise.resolve([]),
+        (id) => (id === "id-vm1" ? Promise.resolve(servers[0]) : Promise.reject(new Error("500"))),
+    );
+    expect(Object.fromEntries(states)).toEqual({ vm1: { status: "SHUTOFF" } });
 });
 
 test("why gives the command for a stopped machine instead of advice about its network", () => {
