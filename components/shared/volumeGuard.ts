@@ -6,9 +6,11 @@ import { confirms, parseConsents } from "../../common/consent";
 import { isRunFor, readRunContext } from "../../common/runContext";
 import { encodeFact } from "../../provider/facts";
 import type { CheckVolumesArgs, CheckVolumesResult } from "../../provider/functions/checkVolumes";
+import { adviseOnData, describeDataLoss, nameData } from "../../provider/gate/machineData";
 import { findPending } from "../../provider/pending";
 import { readVolumeAccess, type VolumeAccess } from "../../provider/volumes/access";
 import type { SitePlan } from "../../site";
+import { listMachineData, type MachineData } from "../../site/change/machineData";
 import {
     type Deployment,
     emptyDeployment,
@@ -18,6 +20,7 @@ import {
 import { adviseOnLosses, formatConfirmedLoss, formatRefusal } from "../../site/change/volumes/losses";
 import { findReplacedMachines } from "../../site/change/volumes/machines";
 import { findVolumeRisks, type VolumeRisk } from "../../site/change/volumes/risks";
+import type { WorkDataPlan } from "../../site/plan/workData";
 import { exportOwnState, hasEngine, oncePerRun, readOwnResources } from "./ownState";
 import { findScope, selectResources } from "./scope";
 
@@ -38,6 +41,7 @@ export function declaredDeployment(parent: pulumi.Resource | undefined): Deploym
 /** The site whose volumes are checked. */
 interface GuardedSite {
     readonly plan: SitePlan;
+    readonly data: readonly WorkDataPlan[];
     /** Its component. @default - it is the stack's own */
     readonly owner: pulumi.Resource | undefined;
     /** Its part of the state. */
@@ -77,15 +81,38 @@ function readAccess({ owner, resources }: GuardedSite): VolumeAccess {
     return { ...readVolumeAccess(resources), masters: undefined };
 }
 
+/** The gate sees only replacements: a service that is removed cannot tell whether its machine follows. */
+async function checkRemovedMachines({ plan, data }: GuardedSite, present: readonly MachineData[]): Promise<void> {
+    const { resize } = readRunContext();
+    const planned = new Set(plan.openstack?.instances.map(({ host }) => host));
+    // Work that moves takes its data along before the engine deletes anything.
+    const isMoved = ({ name, host }: MachineData): boolean =>
+        data.some((one) => one.name === name && one.spec.host !== host);
+    const lost = present.filter((one) =>
+        resize ? resize.remove.includes(one.host) : !planned.has(one.host) && !isMoved(one),
+    );
+    const describe = (one: MachineData): string => `${one.host}: ${describeDataLoss(one)}`;
+    const refused = lost.filter((one) => !confirms(plan, "data", nameData(one)));
+    if (refused.length > 0)
+        throw new pulumi.RunError(
+            `${refused.map(describe).join("\n")}\nnothing was changed\n  fix: ${adviseOnData(plan.cluster, refused)}`,
+        );
+    await Promise.all(lost.map((one) => pulumi.log.warn(describe(one))));
+}
+
 async function checkRun(site: GuardedSite, failed: readonly string[]): Promise<void> {
     // Lets the program declare the rest.
     await setImmediate();
     const { plan, owner, resources } = site;
     const { cluster, confirm } = plan;
+    // A restore decides by itself which data comes back.
+    const machineData = isRunFor("repair") ? [] : listMachineData(site.data, resources);
+    await checkRemovedMachines(site, machineData);
     const risks = findRisks(site, failed);
     const args: CheckVolumesArgs = {
         cluster: findScope(owner)?.name === undefined ? undefined : cluster,
         consents: isRunFor("autoscale") ? [] : parseConsents(confirm),
+        machineData,
         risks,
         expected: listExpectedVolumes(readDeployment(resources)),
         access: risks.length === 0 ? readVolumeAccess([]) : readAccess(site),
@@ -121,11 +148,17 @@ function asApplied(resource: RecordedResource): RecordedResource {
 }
 
 /** @returns undefined where there is nothing to check */
-export function guardVolumes(plan: SitePlan, owner: pulumi.Resource | undefined): VolumeCheck | undefined {
+export function guardVolumes(
+    plan: SitePlan,
+    data: readonly WorkDataPlan[],
+    owner: pulumi.Resource | undefined,
+): VolumeCheck | undefined {
     const state = readOwnResources();
     // With nothing to compare, the plugin must still learn of the consents.
     const passConsents =
-        hasEngine() && plan.confirm !== undefined ? () => checkRun({ plan, owner, resources: [] }, []) : undefined;
+        hasEngine() && plan.confirm !== undefined
+            ? () => checkRun({ plan, data, owner, resources: [] }, [])
+            : undefined;
     if (state instanceof Error) {
         if (hasEngine())
             void pulumi.log.warn(
@@ -136,6 +169,6 @@ export function guardVolumes(plan: SitePlan, owner: pulumi.Resource | undefined)
     currentRun().isGuarded = true;
     const resources = selectResources(findScope(owner), state).map(asApplied);
     return resources.some(({ type }) => type.startsWith("mesos:"))
-        ? (failed) => checkRun({ plan, owner, resources }, failed)
+        ? (failed) => checkRun({ plan, data, owner, resources }, failed)
         : passConsents;
 }

@@ -7,6 +7,7 @@ import { requirePlugin } from "../../provider/sdk/pluginEntry";
 import { checkRenames } from "../../site/change/hostRename";
 import { findAbsentHosts, keepMembers, listAssigned, type Membership, withFates } from "../../site/plan/elastic";
 import { routeToScheduler } from "../../site/plan/routes";
+import { planWorkData } from "../../site/plan/workData";
 import { readMembers, reviewMembers } from "../autoscale/members";
 import type { SiteCloud } from "../openstack";
 import { warnAboutLostWork } from "../shared/lostWork";
@@ -135,7 +136,8 @@ function registerSite(
     if (renames.length > 0) throw makeError(site.locate(renames));
     if (run.plan.confirm !== undefined)
         void pulumi.log.debug(encodeFact({ kind: "consents", consents: parseConsents(run.plan.confirm) }));
-    const checkRemovals = guardRemovals(run, layout.owner, guardVolumes(draft.plan, layout.owner));
+    const data = planWorkData(run.site, run.plan);
+    const checkRemovals = guardRemovals(run, layout.owner, guardVolumes(draft.plan, data, layout.owner));
     const checkVolumes = guardPackages(run, layout.owner, warnAboutLostWork(run, layout.owner, checkRemovals));
     const cloud = openCloud(draft, layout, checkVolumes);
     const register = (plans: Plans): Site => new Site({ ...plans, cloud, checkVolumes, missing }, layout);

@@ -278,6 +278,7 @@ function noteTerms(
             replacementTerms.set(machine.recorded.id, {
                 maxUnavailable: machine.maxUnavailable,
                 obstacle: findObstacle(machine),
+                isGone: servers?.has(machine.name) === false,
                 isIntact: servers === undefined || (servers.get(machine.name)?.status ?? "ERROR") !== "ERROR",
             });
 }

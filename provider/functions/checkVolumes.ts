@@ -1,4 +1,5 @@
 /** Tells a program which persistent volumes its changes would end. Changes nothing. */
+import type { MachineData } from "../../site/change/machineData";
 import type { ExpectedVolume } from "../../site/change/volumes/deployment";
 import { findLoss, type VolumeLoss } from "../../site/change/volumes/losses";
 import type { VolumeRisk } from "../../site/change/volumes/risks";
@@ -13,6 +14,8 @@ export interface CheckVolumesArgs {
     readonly cluster?: string;
     /** They hold for all deletions of the site in this run. */
     readonly consents?: readonly string[];
+    /** For the gate. @default - none */
+    readonly machineData?: readonly MachineData[];
     readonly risks: readonly VolumeRisk[];
     readonly expected: readonly ExpectedVolume[];
     readonly access: VolumeAccess;
@@ -27,7 +30,7 @@ export interface CheckVolumesResult {
 export const checkVolumes =
     (sources: VolumeSources): PluginFunction =>
     async (args) => {
-        const { cluster, consents, risks, expected, access } = args as unknown as CheckVolumesArgs;
+        const { cluster, consents, machineData, risks, expected, access } = args as unknown as CheckVolumesArgs;
         const inventory = await takeInventory(
             sources,
             access,
@@ -40,6 +43,6 @@ export const checkVolumes =
             if (loss !== undefined) losses.push(loss);
             else if (risk.scope.app !== undefined) emptyApps.push(risk.scope.app);
         }
-        setVerdict({ consents, emptyApps }, cluster);
+        setVerdict({ consents, emptyApps, machineData }, cluster);
         return { losses, problems: inventory.problems } as unknown as Properties;
     };

@@ -3,6 +3,7 @@ import { formatVolume, type PersistentVolume } from "../../clients/mesos/volumes
 import { consentTo, type Effect, readRunConsents } from "../../common/consent";
 import { UserError } from "../../common/errors";
 import { readRunContext } from "../../common/runContext";
+import type { MachineData } from "../../site/change/machineData";
 import { adviseOnLosses, formatRefusal, type VolumeLoss } from "../../site/change/volumes/losses";
 
 interface Verdict {
@@ -10,6 +11,8 @@ interface Verdict {
     readonly consents?: readonly string[];
     /** Apps and pods that declare volumes, but have none on any agent. */
     readonly emptyApps: readonly string[];
+    /** @default - none */
+    readonly machineData?: readonly MachineData[];
 }
 
 /** By cluster; that of the site without a name under `undefined`. Empty in a `destroy`, and for programs without a site. */
@@ -41,6 +44,10 @@ export const isGivenUp = (cluster: string, host: string): boolean =>
 /** For a resource that is being deleted. @param recorded its inputs of the last run */
 export const allowsRemoval = (recorded: ClusterMember, effect: Effect, thing: string): boolean =>
     hasConsent(recorded, effect, thing) || (effect === "forget" && isGivenUp(recorded.cluster, thing));
+
+/** @param instance Nova's id */
+export const findMachineData = (cluster: string, instance: string): MachineData[] =>
+    (findVerdict(cluster)?.machineData ?? []).filter((data) => data.instance === instance);
 
 export const isEmptyApp = (id: string, cluster: string): boolean =>
     findVerdict(cluster)?.emptyApps.includes(id) === true;

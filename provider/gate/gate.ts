@@ -9,11 +9,13 @@ import { adviseConsent } from "../../common/consent";
 import { HostError, HostUnreachableError } from "../../common/errors";
 import { askTwice, type Lookup, lookUp } from "../../common/lookup";
 import { isRunFor } from "../../common/runContext";
+import type { MachineData } from "../../site/change/machineData";
 import type { HostConfigInputs } from "../host/config";
 import type { Context } from "../resources/resource";
 import { listVolumes, readDisk } from "../volumes/inventory";
 import { AgentBudget, keyOf } from "./budget";
-import { allowsRemoval, hasConsent, refuseLoss, type VolumeLossError } from "./consent";
+import { allowsRemoval, findMachineData, hasConsent, refuseLoss, type VolumeLossError } from "./consent";
+import { adviseOnData, describeDataLoss, nameData } from "./machineData";
 import { findOnlyCopy, replacementTerms, requireSuccessor } from "./machines";
 import { requireKnown } from "./unknown";
 
@@ -39,6 +41,21 @@ function ignoreLostHost(config: HostConfigInputs, error: unknown): PersistentVol
 
 const requireVolumes = <T>(volumes: Lookup<T>, config: HostConfigInputs): T =>
     requireKnown(volumes, config, "whether the agent has persistent volumes", ["volumes", config.host]);
+
+/** @throws {HostError} if the machine has a workload's data, and the run has no consent to lose it */
+function keepWorkData(config: HostConfigInputs, context: Context): void {
+    const { host, cluster, machine } = config;
+    if (machine === undefined || replacementTerms.get(machine.instance)?.isGone === true) return;
+    const refused: MachineData[] = [];
+    for (const data of findMachineData(cluster, machine.instance)) {
+        const isConfirmed = hasConsent(config, "data", nameData(data));
+        context.log(isConfirmed ? "warning" : "debug", `${host}: ${describeDataLoss(data)}`, { kind: "dataLoss" });
+        if (!isConfirmed) refused.push(data);
+    }
+    if (refused.length === 0) return;
+    const reason = `refused, because ${refused.map(describeDataLoss).join(", and ")}`;
+    throw new HostError(host, "replacement", reason, adviseOnData(cluster, refused));
+}
 
 export class Gate {
     public readonly budget = new AgentBudget();
@@ -119,6 +136,7 @@ export class Gate {
     private checkMachine(config: HostConfigInputs, context: Context): void {
         const { host, cluster, machine } = config;
         requireSuccessor(host, machine?.instance ?? "");
+        keepWorkData(config, context);
         const data = findOnlyCopy(config);
         if (data === undefined) return;
         const loss = `the only copy of ${data} is deleted with the machine`;

@@ -16,6 +16,8 @@ export interface ReplacementTerms {
     readonly obstacle?: Obstacle;
     /** Nova still has the machine, and it has not failed. @default false */
     readonly isIntact?: boolean;
+    /** Nova has answered that it no longer has the machine. @default false */
+    readonly isGone?: boolean;
 }
 
 /** By Nova's id. The check of the cloud fills it before the program registers any machine. */

@@ -7,6 +7,7 @@ import { realClock } from "../../../common/clock";
 import { confirms } from "../../../common/consent";
 import { asString, objectsIn, UNKNOWN } from "../../../common/json";
 import { stackSecrets } from "../../../components/shared/stackConfig";
+import type * as volumeGuard from "../../../components/shared/volumeGuard";
 import { createSite } from "../../../components/site/createSite";
 import { wholeLayout } from "../../../components/site/wholeLayout";
 import { encodeStruct } from "../../../provider/structs";
@@ -25,6 +26,17 @@ jest.mock("../../../components/shared/ownState", () => ({
     readOwnResources: () => mockState,
     exportOwnState: () => mockState,
 }));
+
+// A refusal of the program would be an unhandled rejection, which Jest takes for the test's own.
+let mockRefuse: (error: Error) => Promise<void>;
+jest.mock("../../../components/shared/volumeGuard", () => {
+    const actual = jest.requireActual<typeof volumeGuard>("../../../components/shared/volumeGuard");
+    const guardVolumes: typeof actual.guardVolumes = (...args) => {
+        const check = actual.guardVolumes(...args);
+        return check && ((failed) => check(failed).catch((error: unknown) => mockRefuse(error as Error)));
+    };
+    return { ...actual, guardVolumes };
+});
 
 const { getStore, withLocalStorage } = runtimeState as unknown as {
     getStore: () => { callbacks: object };
@@ -86,6 +98,7 @@ export interface Outcome extends Pick<Engine, "errors" | "steps" | "facts" | "de
 }
 
 async function runProgram(site: object, engine: Engine, plugins: Plugins, isPreview: boolean): Promise<void> {
+    mockRefuse = (error) => engine.attempt(() => Promise.reject(error));
     const call = ({ token, inputs }: sdk.runtime.MockCallArgs) =>
         engine.attempt(async () => {
             const result = copy((await plugins.functions[token]?.(inputs as Properties)) ?? {});

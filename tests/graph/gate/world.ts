@@ -224,6 +224,7 @@ export function connectSite(world: World, requests: Requests): Clients {
         changer: { runJobs: (jobs) => Promise.all(jobs.map(change)) },
         zookeeper: zookeeper as Clients["zookeeper"],
         access: { isHealthy: () => Promise.resolve(true) },
+        schedulers: { getHealth: ({ url }) => Promise.resolve({ leader: new URL(url).host }) },
         mesos: () => connectMesos(world, requests),
     };
     return clients as Clients;
