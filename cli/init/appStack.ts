@@ -12,6 +12,7 @@ import { valuesIn } from "../../site/plan/secrets";
 import type { SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { hasPlaceholder } from "../../site/unknownValues";
+import { findOwnProgram } from "../../stack/program/inspect";
 import { readStackSecrets } from "../../stack/stackSecrets";
 import { stackHeader } from "./files";
 
@@ -74,6 +75,11 @@ function declareStack(name: string, folder: string, reader: string | undefined, 
     };
 }
 
+const adviseOwnProject = (name: string, stack: string): string =>
+    `\nEvery stack of this project runs its program, so ${name} needs its own project. Move Pulumi.${name}.yaml and ${name}-apps\n` +
+    `to a new folder, install the package there, and run "pulumi-mesos init" and every command with -s ${name} in it.\n` +
+    `For the passwords, export the site's \`workloads\` and \`frameworks\` from the program (docs/teams.md), and run up -s ${stack}.\n`;
+
 function advise(name: string, reader: string | undefined, source: Source): string {
     const { stack, site, plan } = source;
     const setSecret = (secret: string, output: string, field: string): string =>
@@ -125,5 +131,6 @@ export async function proposeAppStack(
         throw new UsageError(
             `the addresses or certificates of ${stack} are not known yet\n  fix: run pulumi-mesos up -s ${stack} first, with access to its state`,
         );
-    return { text: `${stackHeader}${text}`, folder, advice: advise(name, reader, source) };
+    const move = findOwnProgram(location.folder) === undefined ? "" : adviseOwnProject(name, stack);
+    return { text: `${stackHeader}${text}`, folder, advice: move + advise(name, reader, source) };
 }

@@ -11,6 +11,7 @@ import { createSite } from "./createSite";
 import type { SiteInputs } from "./inputs";
 import { findInspector, findOrigin, type Origins } from "./inspector";
 import type { Layout, Site } from "./site";
+import { requireStackFileSite } from "./stackFileSite";
 
 export interface ProgramSite {
     readonly site: Site;
@@ -34,6 +35,7 @@ export function createProgramSite(
             file: issue.file ?? findOrigin(origins, issue.path),
         }));
     if (inputs.issues.length > 0) throw makeError(locate(inputs.issues));
+    requireStackFileSite(declaration);
     if (declaration !== undefined)
         findInspector()?.report({ name: scope.name, declaration, givenSecrets: inputs.givenTexts, origins });
     scope.tie = inputs.tie;

@@ -1,6 +1,6 @@
 /** Programs that declare sites from components, run by the real engine. */
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { parse, stringify } from "yaml";
@@ -30,6 +30,26 @@ function declareSite(name, net, workers, opts = {}, settings = {}, ofMasters = {
 const use = (code: string): void => stack.useProgram(`${HELPERS}\n${code}`);
 const created = (text: string): string[] =>
     [...text.matchAll(/^ *\+ .*\(create\)\n.*::(.*)\]/gm)].map(([, name = ""]) => name);
+
+test("a team's stack is refused in the project of the site's program, as init says", () => {
+    use(`const { site, hosts } = declareSite("zk", 1, ["10.1.0.4"], {}, { frameworks: { marathon: { roles: ["services"] } } });
+        new mesos.MarathonService("marathon", { site, hosts });`);
+    stack.deploy();
+    const init = [join(__dirname, "../../cli/pulumi-mesos.mjs"), "init", "shop", "--apps-of", "test"];
+    const { stdout, stderr } = spawnSync(process.execPath, init, {
+        cwd: stack.dir,
+        env: stack.env(),
+        encoding: "utf8",
+    });
+    expect(stdout + stderr).toContain("shop needs its own project");
+    const readHosts = () => readdirSync(stack.hosts).map((name) => readFileSync(join(stack.hosts, name), "utf8"));
+    const before = readHosts();
+    stack.pulumi("stack", "init", "shop", "--secrets-provider", "hashivault://tests");
+    const { ok, text } = stack.pulumi("up", "-s", "shop", "--yes", "--skip-preview");
+    expect(text).toMatch(/Pulumi\.shop\.yaml:\d+ declares the site "shop", but the program ignores it/);
+    expect(ok).toBe(false);
+    expect(readHosts()).toEqual(before);
+});
 
 test("a first preview lists every resource, and shows no placeholder", () => {
     use(`

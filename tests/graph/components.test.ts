@@ -4,7 +4,7 @@ import * as mesos from "../../api";
 import { changed, cloudSections, openstackSection, smallSite, type Tree } from "../unit/site/sites";
 import { register, type Registered } from "./register";
 
-const run = (program: () => unknown): Promise<Registered[]> => register({}, {}, undefined, program);
+const run = (program: () => unknown): Promise<Registered[]> => register(undefined, {}, undefined, program);
 const named = (all: readonly Registered[], name: string) => all.find((resource) => resource.name === name);
 const ofPlugins = (all: readonly Registered[]) => all.filter(({ type }) => /^(mesos|openstack):/.test(type));
 
@@ -267,5 +267,33 @@ describe("MesosSite", () => {
                 masters: site.endpointsOutput.apply(({ masters }) => masters[0]?.address ?? ""),
             });
         }).then((all) => expect(named(all, "client")?.inputs).toEqual({ masters: "10.0.0.1" }));
+    });
+});
+
+describe("a stack file with a site", () => {
+    const own = { site: smallSite() as unknown as mesos.SiteDeclaration };
+    const team = changed({ cluster: "shop" });
+    const runWith = (inFile: Tree, program: () => unknown) => register(inFile, {}, undefined, program);
+
+    test.each([
+        ["another cluster", team, "shop"],
+        ["the same cluster", changed({ masters: { existing: { addresses: { bm1: "10.0.0.1" } } } }), "small"],
+    ])("of %s is refused if the program ignores it", async (_title, inFile, cluster) => {
+        const all = await runWith(inFile, () => {
+            expect(() => new mesos.MesosSite("s", own)).toThrow(
+                `declares the site "${cluster}", but the program ignores it and would deploy its own site "small"`,
+            );
+        });
+        expect(ofPlugins(all)).toEqual([]);
+    });
+
+    test("is deployed beside the program's own sites", async () => {
+        const all = await runWith(team, () => [new mesos.MesosSite(), new mesos.MesosSite("s", own)]);
+        expect(all.map(({ name }) => name)).toEqual(expect.arrayContaining(["agent-bm5", "s:agent-bm5"]));
+    });
+
+    test("may be passed on by the program", async () => {
+        const all = await runWith(smallSite(), () => new mesos.MesosSite("s", own));
+        expect(all.map(({ name }) => name)).toContain("s:agent-bm5");
     });
 });

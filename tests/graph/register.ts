@@ -139,7 +139,7 @@ async function registerHere(
         });
         return plain(request, done);
     };
-    sdk.runtime.setAllConfig({ ...config, "pulumi-mesos:site": JSON.stringify(site) });
+    sdk.runtime.setAllConfig({ ...config, ...(site !== undefined && { "pulumi-mesos:site": JSON.stringify(site) }) });
     const report = console.error;
     // As index.ts does, for other programs too: the SDK takes a stack trace for each promise.
     const { stackTraceLimit } = Error;

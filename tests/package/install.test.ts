@@ -89,11 +89,14 @@ test("the example programs compile, and add a site to other resources", () => {
     for (const file of ["index.ts", "machines.ts"])
         cpSync(join(root, "examples", "components", file), join(program, file));
     run(program, "npx", "tsc", "--noEmit", "-p", ".");
+    // The stack file still has the site of the first program.
+    expect(() => mesos(program, "preview", "--suppress-outputs")).toThrow(/but the program ignores it/);
+    expect(mesos(program, "plan")).toMatch(/^cluster dev\n/);
+    const stackFile = join(program, "Pulumi.lab.yaml");
+    writeFileSync(stackFile, /^encryptionsalt: .*\n/m.exec(readFileSync(stackFile, "utf8"))?.[0] ?? "");
     expect(mesos(program, "preview", "--suppress-outputs")).toMatch(/shop:agent-w1/);
     expect(mesos(program, "plan", "--cluster", "shop")).toMatch(/w1[^]*\/web/);
-    // The stack file still has the site of the first program.
-    expect(mesos(program, "plan")).toMatch(/^cluster dev\n/);
-    rmSync(join(program, "Pulumi.lab.yaml"));
+    rmSync(stackFile);
     expect(mesos(program, "plan", "-s", "lab")).toMatch(/w1[^]*\/web/);
 
     const project = join(program, "Pulumi.yaml");
