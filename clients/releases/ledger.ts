@@ -3,7 +3,15 @@
  * lost its folder, or was restored, learns what it has forgotten.
  */
 import * as z from "zod";
-import { DECISIONS, isNegative, type PublishedRun, type Standing, type TagRecord, VERDICT_STATES } from "./types";
+import {
+    DECISIONS,
+    hideLine,
+    isNegative,
+    type PublishedRun,
+    type Standing,
+    type TagRecord,
+    VERDICT_STATES,
+} from "./types";
 
 /** Becomes the name of a file. */
 const nameSchema = z.string().regex(/^[A-Za-z0-9][\w.+-]*$/);
@@ -12,7 +20,8 @@ const decisionSchema = z.object({ kind: z.enum(DECISIONS), ...authorshipSchema.s
 
 export const verdictSchema = z.object({
     state: z.enum(VERDICT_STATES),
-    text: z.string().optional(),
+    /** Earlier versions have stored the last line of a failed task in it. */
+    text: z.string().transform(hideLine).optional(),
     reference: z.string().optional(),
     url: z.string().optional(),
     round: z.int().optional(),

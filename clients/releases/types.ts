@@ -6,7 +6,7 @@ export const VERDICT_STATES = ["waiting", "running", "passed", "differs", "faile
 /** What one validation says of one run. */
 export interface Verdict {
     readonly state: (typeof VERDICT_STATES)[number];
-    /** The reason for a negative one. */
+    /** The reason for a negative one. It is public, so it quotes no task. */
     readonly text?: string | undefined;
     /** The run with whose results it was compared. */
     readonly reference?: string | undefined;
@@ -97,6 +97,9 @@ export interface TagRecord {
     /** The last run that could not build it. It counts only until the tag is built or withdrawn. */
     readonly failedRun?: string | undefined;
 }
+
+/** Ends a text at a task's exit status, before the line that the task has printed. That line may hold a secret. */
+export const hideLine = (text: string): string => text.replace(/(exit status -?\d+): .*/s, "$1");
 
 export const isNegative = (verdict: Verdict | undefined): boolean =>
     verdict?.state === "differs" || verdict?.state === "failed";

@@ -6,7 +6,7 @@ import type { SiteConfig } from "../../site/schema";
 import type { Needs } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
 import { listBuildAlerts, planUnattendedBuilds } from "./alerts";
-import { findSharedStore } from "./changedDefaults";
+import { findSharedStore, findUnheededVerdicts } from "./changedDefaults";
 import { checkBuilds } from "./checks/builds";
 import { checkChains } from "./checks/chains";
 import { checkBuildUsers } from "./checks/definitions";
@@ -159,7 +159,7 @@ export const builds: Workload = {
     title: "release builds",
     fields: buildsFields,
     complete: withBuildUsers,
-    findChangedDefaults: findSharedStore,
+    findChangedDefaults: (upgrade) => [...findSharedStore(upgrade), ...findUnheededVerdicts(upgrade)],
     rehearsal: { builds: buildsClasses },
     listNeeds,
     check(input, report) {

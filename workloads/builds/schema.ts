@@ -108,10 +108,9 @@ const releaseSchema = z
             .describe("Builds each new tag of a repository that matches a pattern. Default: tags start no build."),
         waitFor: z
             .array(z.string().min(1))
-            .min(1)
             .optional()
             .describe(
-                "Validations that a run must pass before it becomes `latest` and enters the package repositories. Default: it does so at once.",
+                "Validations that a run must pass before it becomes `latest` and enters the package repositories. With `[]`, verdicts only inform. Default: all that name the release.",
             ),
         ...releaseFields,
     })

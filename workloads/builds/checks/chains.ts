@@ -35,7 +35,7 @@ function checkWaitFor(
     site: SiteConfig,
     report: Report,
 ): void {
-    if (waitFor === undefined) return;
+    if (waitFor === undefined || waitFor.length === 0) return;
     const validations = users.filter(({ givesVerdicts }) => givesVerdicts);
     const followed = new Map(validations.map((user) => [user.name, resolveRelease(site, user.release)]));
     const builds = waitFor.map((validation, index) => {

@@ -74,7 +74,7 @@ export function planChains({ site, hosts }: PlanContext): WorkloadsPlan["release
         if (named.run !== undefined) chain.pinned.push(named.run);
         if (!givesVerdicts) continue;
         chain.validations[name] = pageOf(user, { hosts });
-        if (builds.releases[named.release]?.waitFor?.includes(name) === true) chain.waitFor.push(name);
+        if (builds.releases[named.release]?.waitFor?.includes(name) ?? true) chain.waitFor.push(name);
     }
     return Object.keys(chains).length === 0 ? undefined : chains;
 }

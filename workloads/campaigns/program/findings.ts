@@ -1,5 +1,6 @@
 /** Puts into words what is wrong with a run, and what its owner should know. */
 import type { TaskReport } from "../../../clients/batch/types";
+import { hideLine } from "../../../clients/releases/types";
 import { abbreviateList, formatCount, formatDuration, formatMiB } from "../../../common/wording";
 import type { Summary } from "./api";
 import { describeLackOfRoom, RESERVE_BYTES } from "./checks";
@@ -74,15 +75,13 @@ function describeEnd({ passed, tasks, strays, differences = [] }: Summary, progr
     return troubles;
 }
 
-const hideLine = (cause: string): string => cause.replace(/^(exit status -?\d+): .*/s, "$1");
-
 const hideEarlierLines = ({ cause, history, ...task }: TaskReport): TaskReport => ({
     ...task,
     cause: cause && hideLine(cause),
     history: history?.map((start) => ({ ...start, end: start.end && hideLine(start.end) })),
 });
 
-/** For those without a private campaign's token: nothing that its tasks have printed. */
+/** For verdicts, and for those without a private campaign's token: nothing that its tasks have printed. */
 export const hideOutput = ({ failures, outage, running, summary, ...progress }: Progress): Progress => ({
     ...progress,
     running: running.map(hideEarlierLines),

@@ -150,6 +150,9 @@ chainTest(
             /v1-1 +latest.*v2-1 +rejected +test: failed.*v3-1 +rejected +test: differs/s,
         );
         await chain.awaitLatest("v1");
+        const verdicts = await bed.get("verdicts.json");
+        expect(verdicts).toContain("exit status 3");
+        expect(verdicts + JSON.stringify(chain.list())).not.toContain("no field map");
         const report = chain.find("v3")?.verdicts["test"]?.url ?? "";
         expect(await (await fetch(report)).text()).toContain("Differs from the reference");
         expect((await fetch(`${report}results/compare-00001.out`)).status).toBe(401);

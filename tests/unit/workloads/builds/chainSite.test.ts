@@ -1,6 +1,8 @@
 /** A declared chain: what its programs are told, and errors. */
 import { join } from "node:path";
+import { formatIssues, planSite } from "../../../../site";
 import { loadStack } from "../../../../site/load";
+import { storeAppId } from "../../../../workloads/builds/plan/definitions";
 import { changed, faultsOf, planOf, type Tree, warningsOf } from "../../site/sites";
 
 const DAILY = "workloads builds releases daily";
@@ -36,6 +38,39 @@ test("the store knows the campaigns, they know the store, and a builder without 
         releases: { store: "http://10.0.0.21:8731/", build: "daily.el9", run: RUN, delivery: "web", format: "tarball" },
     });
     expect(JSON.stringify(warningsOf(siteWith()))).toContain("none of these validates daily.el9-arm");
+});
+
+test.each([
+    [undefined, ["physics", "speed"]],
+    [["speed"], ["speed"]],
+    [[], []],
+])("with waitFor: %j, a run waits for %j", (waitFor, awaited) => {
+    const speed = {
+        host: "mesos1",
+        release: "daily.el9",
+        inputs: ["/raw"],
+        stages: [stage("a", "a {input} {output}")],
+    };
+    const site = siteWith({ [`${DAILY} waitFor`]: waitFor, "workloads validations speed": speed });
+    expect(planOf(site).workloads.releaseChains?.["daily.el9"]?.waitFor).toEqual(awaited);
+});
+
+test("verdicts that only inform cause no warning", () => {
+    expect(JSON.stringify(warningsOf(siteWith({ [`${DAILY} waitFor`]: [] })))).not.toContain("RELEASE_UNVALIDATED");
+});
+
+test("a site whose store did not wait is told that it now does, and how to keep that", () => {
+    function listApplied(deployed: string[] | undefined, declared: string[] | undefined): string {
+        const chains = planOf(siteWith({ [`${DAILY} waitFor`]: deployed })).workloads.releaseChains;
+        const definition = { id: storeAppId, env: { MESOS_BUILDS_STORE: JSON.stringify({ chains }) } };
+        const state = [{ urn: "", type: "mesos:index:MarathonApp", inputs: { definition } }];
+        const result = planSite(siteWith({ [`${DAILY} waitFor`]: declared, "pages tls": false }), () => state);
+        if ("issues" in result) throw new Error(formatIssues(result.issues));
+        return formatIssues(result.plan.warnings.filter(({ code }) => code === "DEFAULT_APPLIED"));
+    }
+    expect(listApplied([], undefined)).toMatch(/daily\.waitFor.*its default, \["physics"\].*add `waitFor: \[\]`/s);
+    expect(listApplied([], [])).not.toContain("waitFor");
+    expect(listApplied(undefined, undefined)).not.toContain("waitFor");
 });
 
 test.each([

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { readJson } from "../../../../programs/service/files";
 import { messageOf } from "../../../../programs/service/process";
 import { stampFile } from "../digests";
-import { listTroubles } from "../findings";
+import { hideOutput, listTroubles } from "../findings";
 import { RELEASE_RECORD, splitInput, stampInputs } from "../folder";
 import type { Progress } from "../manager";
 import type { RunChooser } from "../runChoice";
@@ -84,7 +84,7 @@ export class ReleaseFollower {
         let next = this.campaign;
         try {
             declared = await this.keepReleaseName(declared);
-            const outcome = current && readOutcome(current.progress, current.campaign);
+            const outcome = current && readOutcome(hideOutput(current.progress), current.campaign);
             if (outcome !== undefined && declared.work.kind === "validation")
                 this.series.record(current?.folder ?? "", outcome);
             next = assign(declared, await this.choose(declared, current?.progress));

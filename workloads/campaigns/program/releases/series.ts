@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { findReference, listNeeded, listOpen } from "../../../../clients/releases/selection";
-import { isPending, type PublishedRun, type Verdict } from "../../../../clients/releases/types";
+import { hideLine, isPending, type PublishedRun, type Verdict } from "../../../../clients/releases/types";
 import { readJson, sha256OfFile, tryReadJson, writeText } from "../../../../programs/service/files";
 import { formatJson } from "../../../../programs/service/statusServer";
 import type { RunVerdict } from "../api";
@@ -34,6 +34,13 @@ export interface Trial {
     readonly outcome: Pick<Verdict, "state" | "text">;
 }
 
+/** Earlier versions have stored the last line of a failed task in these texts. */
+const hideLines = ({ doubt, outcome, ...trial }: Trial): Trial => ({
+    ...trial,
+    doubt: doubt && hideLine(doubt),
+    outcome: outcome.text === undefined ? outcome : { ...outcome, text: hideLine(outcome.text) },
+});
+
 async function hasWholeResults(folder: string): Promise<boolean> {
     const list = join(folder, COMPARABLE);
     if (!existsSync(list)) return false;
@@ -58,13 +65,13 @@ export class Series {
         this.dir = dirname(source.dir);
         this.file = join(source.dir, "trials.json");
         const trials = tryReadJson(this.file) as Trial[] | undefined;
-        this.trials = trials ?? [];
+        this.trials = trials?.map(hideLines) ?? [];
         this.isRead = trials !== undefined;
     }
 
     /** @throws {Error} while its file is damaged, since it would take the next run for the first */
     private requireTrials(): void {
-        if (!this.isRead) this.trials = (readJson(this.file) as Trial[] | undefined) ?? [];
+        if (!this.isRead) this.trials = (readJson(this.file) as Trial[] | undefined)?.map(hideLines) ?? [];
         this.isRead = true;
     }
 
