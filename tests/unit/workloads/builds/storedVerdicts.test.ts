@@ -6,7 +6,6 @@ import { LedgerCopies } from "../../../../programs/service/ledgerCopies";
 import { createEntry, LedgerFiles } from "../../../../workloads/builds/program/chain/ledgerFiles";
 import { putText } from "../../../../workloads/builds/program/delivery/files";
 import { Series } from "../../../../workloads/campaigns/program/releases/series";
-import type { ReleaseSource } from "../../../../workloads/campaigns/program/releases/source";
 
 const [build, run] = ["daily.el9", "r1"];
 const CLEAN = "no retries are left; the cause: exit status 3";
@@ -36,6 +35,6 @@ test("a copy of the ledger is read without the line", () => {
 test("a validation's trials are read without the line", () => {
     const trial = { release: { run }, folder: "a", purpose: "verdict", doubt: outcome.text, outcome };
     putText(join(dir, "trials.json"), JSON.stringify([trial]));
-    const series = new Series("physics", { dir } as ReleaseSource);
+    const series = new Series("physics", { dir } as never);
     expect(series.findTrial(run)).toMatchObject({ doubt: CLEAN, outcome: { state: "failed", text: CLEAN } });
 });
