@@ -244,7 +244,13 @@ export class Chain {
         write(join(folder.path, "_comparable.sha256"), `${digest("sha256", result)}  result\n`);
         const isPassed =
             doubt === undefined && fs.readFileSync(join(referenceFolder ?? folder.path, "result"), "utf8") === result;
-        const summary = { passed: isPassed, verdict: isPassed ? "agrees" : "differs", strays: [], tasks: {} };
+        const summary = {
+            passed: isPassed,
+            verdict: isPassed ? "agrees" : "differs",
+            strays: [],
+            failures: [],
+            tasks: {},
+        };
         const progress = {
             phase: "ended",
             summary,
@@ -252,6 +258,7 @@ export class Chain {
             slow: [],
             stages: [],
             tasks: {},
+            running: [],
         } as unknown as Progress;
         const isVerdict = follower?.series.findTrial(release?.run)?.folder === folder.path.split("/").at(-1);
         await follower?.advance({ folder: folder.path, campaign, progress });
