@@ -15,6 +15,7 @@ import type { Origins } from "./site/inspector";
 import { requireBeforeEnd } from "./site/programEnd";
 import { createProgramSite, type ProgramSite, recordSite, SiteOutputs } from "./site/programSite";
 import type { Pool, Site } from "./site/site";
+import { failOnceUnderMocks } from "./site/underMocks";
 import { wholeLayout } from "./site/wholeLayout";
 import type { WorkloadOutputs } from "./workload";
 import type { IZooKeeperEnsemble } from "./zookeeper/ensemble";
@@ -114,12 +115,13 @@ export class MesosSite extends pulumi.ComponentResource {
         const create = () => createProgramSite(inputs, scope, layout, origins);
         const created = inputs.isPending ? undefined : create();
         this.#site = created instanceof Promise ? undefined : created?.site;
-        this.#created =
+        this.#created = failOnceUnderMocks(
             created === undefined
                 ? requireBeforeEnd(name ?? "site", inputs.resolve())
                       .then(create)
                       .catch(keepMessage)
-                : Promise.resolve(created);
+                : Promise.resolve(created),
+        );
         const outputs = new SiteOutputs(this.#created);
         this.#outputs = outputs;
         this.cluster = outputs.read((site) => site.cluster);

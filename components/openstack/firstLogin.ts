@@ -7,6 +7,7 @@ import { asObject, asString } from "../../common/json";
 import { readSourceFile } from "../../common/source/sourceFile";
 import { parsePublicKeys, PUBLIC_KEY_FORM } from "../../site/plan/publicKeys";
 import type { InstancePlan, OpenStackPlan } from "../../site/plan/types";
+import { findProjectRoot } from "../shared/projectRoot";
 
 /**
  * @returns the declared keys, by the name of the key pair
@@ -15,9 +16,7 @@ import type { InstancePlan, OpenStackPlan } from "../../site/plan/types";
 export function readPublicKeys({ keyPairs }: OpenStackPlan): ReadonlyMap<string, readonly string[]> {
     const all = new Map<string, readonly string[]>();
     for (const { name, publicKey, publicKeyFile = "" } of keyPairs) {
-        const keys = parsePublicKeys(
-            publicKey ?? readSourceFile(resolveLocalPath(publicKeyFile, pulumi.getRootDirectory())),
-        );
+        const keys = parsePublicKeys(publicKey ?? readSourceFile(resolveLocalPath(publicKeyFile, findProjectRoot())));
         if (keys === undefined)
             throw new pulumi.RunError(
                 `openstack.keyPairs.${name}.publicKeyFile: ${publicKeyFile} is not a public key; nothing was changed\n  allowed: ${PUBLIC_KEY_FORM}\n  fix: name the file that ends in .pub`,

@@ -5,6 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { findPulumiProject, stackFileOf } from "../../clients/pulumiProject";
 import { ownConfigKey } from "../../site/deployed/record";
 import { listConfigKeys, type LoadedStack, loadStack } from "../../site/load";
+import { findProjectRoot } from "./projectRoot";
 
 const findKey = (name: string): string | undefined =>
     listConfigKeys(name, pulumi.getProject()).find((key) => pulumi.runtime.getConfig(key) !== undefined);
@@ -30,7 +31,7 @@ export interface StackSource {
  * @returns undefined if the stack has no file
  */
 export function readStackSource(): StackSource | undefined {
-    const project = findPulumiProject(pulumi.getRootDirectory());
+    const project = findPulumiProject(findProjectRoot());
     if (project === undefined) return undefined;
     const file = stackFileOf(project, pulumi.getStack());
     return existsSync(file) ? { file: relative(project.folder, file), stack: loadStack(file) } : undefined;

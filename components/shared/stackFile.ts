@@ -29,6 +29,7 @@ import { zookeeperSecret } from "../../site/plan/principals";
 import { listAllWork } from "../../site/plan/work";
 import type { SiteDeclaration } from "../../site/schema";
 import { listKeptValues, withKeptValues } from "../../site/upgrade";
+import { findProjectRoot } from "./projectRoot";
 import { type GivenSecrets, isStackSecret, readStackSource, readStackValue, type StackSource } from "./stackConfig";
 import { warnOfIssues } from "./warnings";
 
@@ -101,7 +102,7 @@ function keepDeployed(config: unknown, state: StackState): unknown {
 
 /** @throws {pulumi.RunError} with every error in the declaration */
 export function readSite({ declaration, secrets, state, addresses, locate: locateInProgram }: SiteSource): PlannedSite {
-    const root = pulumi.getRootDirectory();
+    const root = findProjectRoot();
     const merged = mergeSiteFiles(declaration ?? readDeclaration(), root);
     const inFile = declaration === undefined ? readStackSource() : undefined;
     const source = inFile?.stack.config === undefined ? undefined : inFile;
@@ -135,7 +136,7 @@ export function readWork({ site, plan, source, secrets, state, locate, addresses
     const result = planSiteWork(
         site,
         plan,
-        pulumi.getRootDirectory(),
+        findProjectRoot(),
         {
             config: readPlainValue,
             numberText: (source ?? readStackSource())?.stack.values.numberText,

@@ -23,6 +23,7 @@ import { requireBeforeEnd, waitForProgramEnd } from "./programEnd";
 import { createProgramSite, type ProgramSite, SiteOutputs } from "./programSite";
 import type { Layout } from "./site";
 import { keepMessage } from "./createSite";
+import { failOnceUnderMocks } from "./underMocks";
 
 /** The sections of a stack file that are components in a program. */
 export type Section = Exclude<keyof typeof partTypes, "pools">;
@@ -61,7 +62,7 @@ export class SiteDraft {
         this.givenSecrets = { ...givenSecrets };
         this.origins = { "": `ComponentSite "${name}"` };
         this.scope = createScope(name, opts);
-        this.created = requireBeforeEnd(name, this.create()).catch(keepMessage);
+        this.created = failOnceUnderMocks(requireBeforeEnd(name, this.create()).catch(keepMessage));
         this.outputs = new SiteOutputs(this.created);
     }
 

@@ -5,5 +5,6 @@
 export const parts: Readonly<Record<string, () => unknown>> = {
     "": (): unknown => require("@pulumi/pulumi"),
     runtime: (): unknown => require("@pulumi/pulumi/runtime"),
+    "runtime/state": (): unknown => require("@pulumi/pulumi/runtime/state"),
     "cmd/run": (): unknown => require("@pulumi/pulumi/cmd/run/index.js"),
 };
