@@ -30,6 +30,7 @@ import { explainPipelines, renderPipelines } from "./pipelines";
 import { explainPlainPulumi } from "./plainPulumi";
 import { findPackageSource } from "./source";
 import { surveySystems } from "./systems";
+import { PROGRAM_FILE, renderProgramFiles, requireNewProject } from "./typescript";
 import type { InitOptions } from "./verb";
 import "../../workloads";
 
@@ -99,10 +100,21 @@ function writeNew(folder: string, file: string, text: string): string | undefine
 }
 
 /** @returns the new files */
-function writeSharedFiles(folder: string): readonly string[] {
+const writeAllNew = (folder: string, files: Readonly<Record<string, string>>): string[] =>
+    Object.entries(files).flatMap(([file, text]) => writeNew(folder, file, text) ?? []);
+
+/** @param text of a stack file that declares the site @returns the new or changed files */
+function writeProgram(name: string, text: string, folder: string): string[] {
+    const { "package.json": manifest = "", ...files } = renderProgramFiles(name, text, folder);
+    const written = writeAllNew(folder, files);
+    writeFileSync(join(folder, "package.json"), manifest);
+    return [...written, "package.json"];
+}
+
+function renderSharedFiles(folder: string): Record<string, string> {
     const project = projectNameFor(folder);
     const source = findPackageSource(PROJECT_DIR, folder);
-    const files: Record<string, string> = {
+    return {
         "Pulumi.yaml": renderProject(project),
         // Git keeps no empty folders.
         "apps/.gitkeep": "",
@@ -112,7 +124,6 @@ function writeSharedFiles(folder: string): readonly string[] {
         "package.json": renderPackage(project.toLowerCase(), source),
         ...renderNpmSettings(source),
     };
-    return Object.entries(files).flatMap(([file, text]) => writeNew(folder, file, text) ?? []);
 }
 
 function explainMissingKey(file: string, hasRegisteredHosts: boolean): string {
@@ -200,14 +211,16 @@ function explainInstall(folder: string): string {
     return `\nInstall the package in ${folder} first:\n  npm install ${quoteForShell(`pulumi-mesos@${source}`)}\n`;
 }
 
-function explainNextSteps({ name, masters, agents, privateKeyFile }: SiteAnswers): void {
+function explainNextSteps({ name, masters, agents, privateKeyFile }: SiteAnswers, isProgram: boolean): void {
     process.stdout.write(explainMissingKey(privateKeyFile, masters.length + agents.length > 0));
     const examples = [...exampleAnswers.masters, ...exampleAnswers.agents];
     const addresses = [...masters, ...agents];
     if (addresses.some((address) => examples.includes(address)))
-        process.stdout.write(`\nReplace the addresses in Pulumi.${name}.yaml: they are examples.\n`);
+        process.stdout.write(
+            `\nReplace the addresses in ${isProgram ? PROGRAM_FILE : `Pulumi.${name}.yaml`}: they are examples.\n`,
+        );
     const steps = ["check", "preview", "up"].map((verb) => `  npx pulumi-mesos ${verb} -s ${name}\n`);
-    process.stdout.write(`\nNext:\n${steps.join("")}`);
+    process.stdout.write(`\nNext:\n${isProgram ? "  npm install\n  npm test\n" : ""}${steps.join("")}`);
 }
 
 export async function initSite(name: string | undefined, options: InitOptions): Promise<void> {
@@ -221,8 +234,11 @@ export async function initSite(name: string | undefined, options: InitOptions): 
         throw new UsageError("--backups needs a name for the site");
     if (appsOf !== undefined && name === undefined) throw new UsageError("--apps-of needs a name for the new stack");
     if (appsOf === undefined && options.reader !== undefined) throw new UsageError("--reader needs --apps-of");
+    const isProgram = options.language !== undefined;
+    if (isProgram && name === undefined) throw new UsageError("--language needs a name for the site");
     const start = resolve(cwd ?? ".");
-    const project = findPulumiProject(start);
+    if (isProgram) requireNewProject(start);
+    const project = isProgram ? undefined : findPulumiProject(start);
     if (name !== undefined) checkName(name, project);
     const folder = project?.folder ?? start;
     updateRunContext({ projectFolder: folder });
@@ -235,24 +251,19 @@ export async function initSite(name: string | undefined, options: InitOptions): 
     const answers = name === undefined || team !== undefined ? undefined : await askForSite(name, given, folder);
     const stack = answers === undefined ? "" : await proposeStack(answers, options, folder);
     const backups = answers && (await setUpBackups(answers.name, await askForBackups(options)));
-    const written = [...writeSharedFiles(folder)];
-    if (answers !== undefined) {
-        written.push(`Pulumi.${answers.name}.yaml`);
-        writeFileSync(join(folder, `Pulumi.${answers.name}.yaml`), stack + (backups?.section ?? ""));
-    }
-    if (team !== undefined) {
-        const files = { [`Pulumi.${name}.yaml`]: team.text, [`${team.folder}/.gitkeep`]: "" };
-        written.push(...Object.entries(files).flatMap(([file, text]) => writeNew(folder, file, text) ?? []));
-    }
-    const pipelines = ci === undefined ? {} : renderPipelines(ci, folder);
-    written.push(...Object.entries(pipelines).flatMap(([file, text]) => writeNew(folder, file, text) ?? []));
+    const text = team?.text ?? stack + (backups?.section ?? "");
+    const written = isProgram && name !== undefined ? writeProgram(name, text, folder) : [];
+    written.push(...writeAllNew(folder, renderSharedFiles(folder)));
+    if (!isProgram && name !== undefined) written.push(...writeAllNew(folder, { [`Pulumi.${name}.yaml`]: text }));
+    if (team !== undefined) written.push(...writeAllNew(folder, { [`${team.folder}/.gitkeep`]: "" }));
+    if (ci !== undefined) written.push(...writeAllNew(folder, await renderPipelines(ci, folder, answers)));
     process.stdout.write(written.length === 0 ? "all files exist\n" : `wrote ${written.join(", ")}\n`);
     process.stdout.write(explainEditorSettings(folder));
     if (ci !== undefined) process.stdout.write(explainPipelines(ci, folder));
-    process.stdout.write(explainInstall(folder));
+    if (!isProgram) process.stdout.write(explainInstall(folder));
     process.stdout.write(explainSource(findPackageSource(PROJECT_DIR, folder), folder, ci !== undefined));
     process.stdout.write(team?.advice ?? backups?.advice ?? "");
     if (answers === undefined) return;
-    explainNextSteps(answers);
+    explainNextSteps(answers, isProgram);
     process.stdout.write(explainPlainPulumi(answers.name, project?.backend));
 }

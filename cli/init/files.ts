@@ -90,7 +90,7 @@ ${renderDistribution(system)}${virtual.section}    hosts:
 ${virtual.hosts}${hosts.join("")}    frameworks: {marathon: {roles: [services]}, metronome: {roles: [jobs]}} # their logins and roles in Mesos
     # Marathon and Metronome are optional. Mesosphere's downloads of both are gone, so each needs a source that you can reach.
     # That is an \`image\`, or a \`tarball\` or \`packageFile\` at a URL or in this folder (docs/systems.md).
-    # After you remove the #, \`pulumi-mesos pin\` fetches each source and adds its checksum.
+    # After you uncomment them, \`pulumi-mesos pin\` fetches each source for its checksum.
     # Marathon runs the apps in apps/, and a load balancer serves them. Release builds need it too.
     # This is its makers' image, which we could not try:
     # marathon:

@@ -8,6 +8,7 @@ import {
     type PipelineSite,
     POLICY_OPTIONS,
     renderScript,
+    TEST_COMMAND,
 } from "./pipelineSteps";
 
 const installation = `      - uses: actions/checkout@v7
@@ -22,6 +23,7 @@ const installation = `      - uses: actions/checkout@v7
 /** A file of its own: as a skipped job of the other workflow, the check would count as passed. */
 const renderCheck = ({
     stacks,
+    isProgram,
 }: PipelineSite): string => `# Checks every pull request. It runs the request's code, so it gets no secrets.
 name: site-check
 on:
@@ -37,7 +39,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-${installation}
+${installation}${isProgram === true ? `\n      - run: ${TEST_COMMAND}` : ""}
       - name: Check
         run: ${renderScript("check", 10)}
 `;

@@ -8,6 +8,7 @@ import {
     type PipelineSite,
     POLICY_OPTIONS,
     renderScript,
+    TEST_COMMAND,
 } from "./pipelineSteps";
 
 const inputs = Object.entries(inputDescriptions).map(
@@ -17,6 +18,7 @@ const inputs = Object.entries(inputDescriptions).map(
 const renderPipeline = ({
     stacks,
     keyFile,
+    isProgram,
 }: PipelineSite): string => `# Checks and previews merge requests, deploys them when they are merged, and audits the site on a schedule.
 # Mark all variables with secrets as protected: every branch can read the others.
 # See ${GUIDE}.
@@ -38,7 +40,7 @@ check:
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   script:
-    - npm ci
+    - npm ci${isProgram === true ? `\n    - ${TEST_COMMAND}` : ""}
     - |
       echo "For a preview, a maintainer reads the changes and then opens:"
       echo "$CI_PROJECT_URL/-/pipelines/new?ref=$CI_DEFAULT_BRANCH&var[REQUEST]=$CI_MERGE_REQUEST_IID&var[COMMIT]=\${CI_MERGE_REQUEST_SOURCE_BRANCH_SHA:-$CI_COMMIT_SHA}"

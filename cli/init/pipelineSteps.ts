@@ -6,6 +6,8 @@ export interface PipelineSite {
     readonly stacks: string;
     /** Where the stacks expect their key for SSH, as a word for a shell. */
     readonly keyFile: string;
+    /** The site is a program, whose types and tests the check runs first. @default false */
+    readonly isProgram?: boolean;
 }
 
 export const GUIDE = `${PACKAGE}/docs/gitops.md`;
@@ -24,6 +26,8 @@ const forAllStacks = (command: string): string[] => [
 const request = '--request "$REQUEST" --commit "$COMMIT"';
 
 export const ADMIT_COMMAND = `npx pulumi-mesos ci admit ${request} $STACKS`;
+
+export const TEST_COMMAND = "npm run test --if-present";
 
 const scripts = {
     check: forAllStacks('check -s "$stack"'),

@@ -2,11 +2,13 @@
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { findPulumiProject, listStackFiles, stackFileOf } from "../../clients/pulumiProject";
+import { findPulumiProject, listStackFiles } from "../../clients/pulumiProject";
 import { quoteForShell } from "../../common/formats/shell";
 import { asObject, asString } from "../../common/json";
 import { loadStack } from "../../site/load";
-import { exampleAnswers } from "./answers";
+import { findOwnProgram, inspectProgram } from "../../stack/program/inspect";
+import { locateStack } from "../../stack/stackFiles";
+import { exampleAnswers, type SiteAnswers } from "./answers";
 import { renderGithubFiles } from "./githubWorkflows";
 import { renderGitlabFiles } from "./gitlabPipeline";
 import { GUIDE, POLICY_FILE, type PipelineSite } from "./pipelineSteps";
@@ -25,19 +27,35 @@ function quotePath(path: string): string {
     return home === undefined ? quoteForShell(path) : `~/${quoteForShell(path.slice(home.length))}`;
 }
 
-function readPipelineSite(folder: string): PipelineSite {
-    const project = findPulumiProject(folder);
-    const stacks = project === undefined ? [] : listStackFiles(project);
-    const logins = stacks.map((stack) =>
-        asObject(project && asObject(loadStack(stackFileOf(project, stack)).config)["ssh"]),
-    );
-    const keyFile = logins.map((ssh) => asString(ssh["privateKeyFile"])).find(Boolean);
-    return { stacks: stacks.join(" ") || "prod", keyFile: quotePath(keyFile ?? exampleAnswers.privateKeyFile) };
+/** @returns the declarations in the stack's file and in its program */
+async function readSites(folder: string, stack: string): Promise<unknown[]> {
+    const location = locateStack({ stack, cwd: folder });
+    const { sites } = await inspectProgram(location);
+    return [loadStack(location.file).config, ...sites.map(({ config }) => config)];
 }
 
-/** @returns texts, by their paths from the project's folder */
-export const renderPipelines = (forge: keyof typeof forges, folder: string): Record<string, string> => ({
-    ...forges[forge].render(readPipelineSite(folder)),
+async function readPipelineSite(folder: string, answers: SiteAnswers | undefined): Promise<PipelineSite> {
+    const project = findPulumiProject(folder);
+    const stacks = project === undefined ? [] : listStackFiles(project);
+    const isProgram = findOwnProgram(folder) !== undefined;
+    // A new program cannot run before its packages are installed.
+    const isNew = isProgram && answers !== undefined;
+    const sites = isNew ? [{ ssh: answers }] : await Promise.all(stacks.map((stack) => readSites(folder, stack)));
+    const keyFiles = sites.flat().map((site) => asString(asObject(asObject(site)["ssh"])["privateKeyFile"]));
+    const keyFile = keyFiles.find(Boolean) ?? exampleAnswers.privateKeyFile;
+    return { stacks: stacks.join(" ") || "prod", keyFile: quotePath(keyFile), isProgram };
+}
+
+/**
+ * @param answers of the site that was just written, if any
+ * @returns texts, by their paths from the project's folder
+ */
+export const renderPipelines = async (
+    forge: keyof typeof forges,
+    folder: string,
+    answers?: SiteAnswers,
+): Promise<Record<string, string>> => ({
+    ...forges[forge].render(await readPipelineSite(folder, answers)),
     [POLICY_FILE]: policySettings,
 });
 

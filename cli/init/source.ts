@@ -6,7 +6,7 @@ import { readJsonFile } from "../../common/source/sourceFile";
 
 const NAME = "pulumi-mesos";
 
-const readObject = (file: string): JsonObject => (existsSync(file) ? asObject(readJsonFile(file)) : {});
+export const readObject = (file: string): JsonObject => (existsSync(file) ? asObject(readJsonFile(file)) : {});
 
 /** npm records the exact source, with the commit. Of other package managers, only the declared dependency is known. */
 function readSource(owner: string, installed: string): string {

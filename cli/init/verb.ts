@@ -7,14 +7,22 @@ const declareInit = () =>
     new Verb("init", {
         summary: "create the files of a new site",
         description:
-            "Creates the stack file Pulumi.NAME.yaml, and the files that all sites in a folder share: Pulumi.yaml, apps/, jobs/, .gitignore, package.json, .npmrc if the package comes from Git or a URL, and .vscode/settings.json with the schema of apps and jobs. The key that opens the backups goes to ~/.config/pulumi-mesos/keys. Existing files are not changed. In a terminal it asks for what no option gives. It connects to the hosts of --masters and --agents to show their SSH host keys, unless --host-keys is given, and to read their operating system, unless --system is given. It changes nothing on them.",
+            "Creates the stack file Pulumi.NAME.yaml, and the files that all sites in a folder share: Pulumi.yaml, apps/, jobs/, .gitignore, package.json, .npmrc if the package comes from Git or a URL, and .vscode/settings.json with the schema of apps and jobs. The key that opens the backups goes to ~/.config/pulumi-mesos/keys. Existing files are not changed, but with --language typescript, package.json gets the entries that it lacks. In a terminal it asks for what no option gives. It connects to the hosts of --masters and --agents to show their SSH host keys, unless --host-keys is given, and to read their operating system, unless --system is given. It changes nothing on them.",
         exitStatuses: {
             0: "success",
-            2: "wrong usage, or the stack file exists",
+            2: "wrong usage, or the stack file or the program exists",
             3: "the hosts or the cloud could not be read, or a file could not be written",
         },
     })
         .argument("[NAME]", "the name of the site and its stack; without one, only the shared files are created")
+        .addOption(
+            new Option(
+                "--language <NAME>",
+                "create a new project in which the program index.ts declares the site from components, with a unit test; default: the stack file declares it",
+            )
+                .choices(["typescript"] as const)
+                .conflicts("appsOf"),
+        )
         .option("--masters <LIST>", "addresses of 1, 3 or 5 hosts for ZooKeeper and the masters, separated by commas")
         .option("--agents <LIST>", "addresses of the agents' hosts")
         .addOption(
