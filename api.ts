@@ -10,8 +10,18 @@ import { correctErrorStacks } from "./components/errorStacks";
 
 correctErrorStacks();
 
-export * from "./provider/sdk";
-export type { SiteDeclaration } from "./site/schema";
+// The plugin's other resources are parts of a site, which only its components can fill in.
+export type * from "./provider/sdk/connection";
+export type * from "./provider/sdk/definitions/app";
+export type * from "./provider/sdk/definitions/inputs";
+export type * from "./provider/sdk/definitions/job";
+export type * from "./provider/sdk/definitions/pod";
+export type * from "./provider/sdk/definitions/schedule";
+export * from "./provider/sdk/provider";
+export { GeneratedSecret, type GeneratedSecretArgs } from "./provider/sdk/secrets";
+export type * from "./provider/sdk/servers";
+export * from "./provider/sdk/services";
+export type { SiteDeclaration } from "./schema/declaration";
 export { BareMetalHost, type BareMetalHostArgs, type BareMetalHostOptions } from "./components/baremetal/bareMetalHost";
 export { ComponentSite, type ComponentSiteArgs } from "./components/componentSite";
 export {

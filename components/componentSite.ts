@@ -1,7 +1,7 @@
 /** A site from single components. */
 import * as pulumi from "@pulumi/pulumi";
 import type { SitePlan } from "../site";
-import type { SiteDeclaration } from "../site/schema";
+import type { SiteDeclaration } from "../schema/declaration";
 import type { CloudSettings } from "./openstack/programCloud";
 import { type Section, SiteDraft } from "./site/draft";
 import type { SecretInputs, WithInputs } from "./site/inputs";
@@ -9,8 +9,9 @@ import type { WorkloadOutputs } from "./workload";
 
 /** The fields of the [stack file](../docs/reference.md) that are not components. The default of `cluster` is the site's name. */
 export interface ComponentSiteArgs extends WithInputs<
-    Partial<Omit<SiteDeclaration, Section | "hosts" | "pools" | "autoscaler" | "openstack">>
+    Partial<Omit<SiteDeclaration, Section | "hosts" | "pools" | "autoscaler" | "rehearsal" | "openstack">>
 > {
+    /** Projects, networks, images and key pairs of the site's virtual machines. @default - it has none */
     readonly openstack?: CloudSettings;
     /**
      * Secrets that the site uses instead of generating them, by name, e.g. `principal-agent` for existing masters.

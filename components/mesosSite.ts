@@ -4,7 +4,7 @@ import { omitUndefined } from "../common/json";
 import type { MarathonServerInput, MastersInput, ServerArgs, ServerInput } from "../provider/sdk";
 import type { SitePlan } from "../site";
 import { operatorPrincipal } from "../site/plan/principals";
-import type { SiteDeclaration } from "../site/schema";
+import type { SiteDeclaration } from "../schema/declaration";
 import type { IMesosMasters } from "./mesos/masters";
 import { countAsChild, withDependencies } from "./shared/outputs";
 import type { IScheduler } from "./shared/schedulerService";

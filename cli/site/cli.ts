@@ -7,6 +7,7 @@ import { updateRunContext } from "../../common/runContext";
 import { PROJECT_DIR } from "../../common/project";
 import { formatIssues, type HostSetupPlan, planSiteWork, type Issue, type SitePlan } from "../../site";
 import { mergePlaceholders } from "../../site/checks/placeholders";
+import { renderDeclarationTypes } from "../../site/generate/declarationTypes";
 import { renderReference } from "../../site/generate/reference";
 import { renderStackSchema } from "../../site/generate/stackSchema";
 import { formatOpenPorts, listOpenPorts, type OpenPorts } from "../../site/openPorts";
@@ -126,6 +127,7 @@ function renderLabReadme(): string {
 export function generateFiles(commandReference: string, onlyCheck: boolean): number {
     const texts = {
         "schema/site.schema.json": renderStackSchema(),
+        "schema/declaration.ts": renderDeclarationTypes(),
         "docs/reference.md": renderReference(),
         "docs/commands.md": commandReference,
         "lab/README.md": renderLabReadme(),

@@ -1,5 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { SiteDeclaration } from "../../site/schema";
+import type { SiteDeclaration } from "../../schema/declaration";
 import { type ComponentSite, draftOf } from "../componentSite";
 import { type DeclaredHost, hostFields } from "../shared/host";
 import type { WithInputs } from "../site/inputs";

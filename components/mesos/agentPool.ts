@@ -1,5 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { SiteDeclaration } from "../../site/schema";
+import type { SiteDeclaration } from "../../schema/declaration";
 import { type PartArgs, SitePart } from "../site/part";
 
 /** The fields of an entry under [`pools`](../../docs/reference.md#poolsname). */

@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { MastersInput } from "../../provider/sdk";
-import type { SiteDeclaration } from "../../site/schema";
+import type { SiteDeclaration } from "../../schema/declaration";
 import { type PartArgs, SitePart } from "../site/part";
 
 /** The fields of the section [`masters`](../../docs/reference.md#masters). */

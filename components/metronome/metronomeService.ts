@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { ServerInput } from "../../provider/sdk";
-import type { SiteDeclaration } from "../../site/schema";
+import type { SiteDeclaration } from "../../schema/declaration";
 import { type PartArgs, SitePart } from "../site/part";
 
 /** The fields of the section [`metronome`](../../docs/reference.md#metronome). */

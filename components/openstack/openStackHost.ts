@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { SiteDeclaration } from "../../site/schema";
+import type { SiteDeclaration } from "../../schema/declaration";
 import { type ComponentSite, draftOf } from "../componentSite";
 import { type DeclaredHost, hostFields } from "../shared/host";
 import { withDependencies } from "../shared/outputs";
@@ -12,9 +12,9 @@ type Entry = Extract<NonNullable<SiteDeclaration["hosts"]>[string], { kind: "ope
 
 /** The fields of an entry under [`hosts`](../../docs/reference.md#hostsname-kind-openstack). */
 export interface OpenStackHostArgs extends WithInputs<Omit<Entry, "kind" | "protect" | "address">> {
-    /** The host's project uses the OpenStack provider of the options, if they have one. */
+    /** The site that creates it. The host's project uses the OpenStack provider of the options, if they have one. */
     readonly site: ComponentSite;
-    /** @default - OpenStack assigns one */
+    /** IPv4 address in its network. Most clouds let only the network's owner choose one. @default - OpenStack assigns one */
     readonly address?: pulumi.Input<string>;
     /** The host that it is reached through. @default - as `ssh` says */
     readonly bastion?: DeclaredHost;

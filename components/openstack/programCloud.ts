@@ -5,7 +5,7 @@ import { asString } from "../../common/json";
 import { readRunContext } from "../../common/runContext";
 import { checkCloud } from "../../provider/sdk";
 import { siteMark } from "../../site/plan/cloudNames";
-import type { SiteDeclaration } from "../../site/schema";
+import type { SiteDeclaration } from "../../schema/declaration";
 import type { DeclaredHost } from "../shared/host";
 import { resolveOutput } from "../shared/outputs";
 import { hasEngine, oncePerRun, readOwnResources } from "../shared/ownState";

@@ -13,8 +13,9 @@ import type { ProgramSite } from "./programSite";
 export type PartArgs<Fields, Omitted extends string = never> = WithInputs<
     Omit<NonNullable<Fields>, "hosts" | "members" | Omitted>
 > & {
+    /** The site that the component joins. */
     readonly site: ComponentSite;
-    /** @default - none; `existing` names servers that others run */
+    /** The hosts that it runs on. @default - none; `existing` names servers that others run */
     readonly hosts?: readonly DeclaredHost[];
 };
 

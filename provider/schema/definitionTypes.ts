@@ -18,8 +18,7 @@ const capitalize = (name: string): string => `${name.charAt(0).toUpperCase()}${n
 const nameItem = (name: string): string =>
     name.endsWith("s") ? name.replace(/ies$/, "y").replace(/s$/, "") : `${name}Value`;
 
-const renderWords = (words: readonly string[]): string =>
-    `OneOf<${words.map((word) => JSON.stringify(word)).join(" | ")}>`;
+const renderWords = (words: readonly string[]): string => words.map((word) => JSON.stringify(word)).join(" | ");
 
 function renderComment(field: Field): string {
     const ignored = describeIgnored(field);
@@ -82,7 +81,7 @@ function renderFile({ name, comment, fields }: (typeof kinds)[number]): string {
     const writer = new TypeWriter();
     writer.declareObject(`${name}Definition`, fields, name);
     const body = writer.declarations.join("\n");
-    const imports = ["FieldInput", "OneOf", "Open"].filter((helper) => body.includes(`${helper}<`));
+    const imports = ["FieldInput", "Open"].filter((helper) => body.includes(`${helper}<`));
     return `// Generated from the field tables of the checks by \`npm run generated\`. Do not edit.
 import type { ${imports.join(", ")} } from "./inputs";
 

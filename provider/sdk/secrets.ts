@@ -16,7 +16,9 @@ export interface GeneratedSecretArgs {
 
 /** A host that has a secret. */
 export interface SecretHolderArgs {
+    /** Its name in the site. */
     readonly host: string;
+    /** How it is reached. */
     readonly connection: ConnectionArgs;
     /** It is known to be down. @default false */
     readonly offline?: boolean;

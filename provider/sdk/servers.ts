@@ -53,8 +53,9 @@ export interface MesosTlsArgs {
 
 /** A Mesos principal, or a user of ZooKeeper. */
 export interface CredentialArgs {
+    /** The name that logs in. */
     readonly principal: pulumi.Input<string>;
-    /** @secret */
+    /** Its password. @secret */
     readonly secret: pulumi.Input<string>;
 }
 
@@ -63,6 +64,7 @@ export interface MasterAddressInput {
     readonly name: string;
     /** Address or host name. */
     readonly address: pulumi.Input<string>;
+    /** Of its HTTP API. */
     readonly port: number;
 }
 
@@ -71,7 +73,7 @@ export interface MastersInput {
     readonly masters?: pulumi.Input<readonly MasterAddressInput[] | undefined>;
     /** For the operator API. @default - none; the masters have no HTTP authentication */
     readonly operator?: pulumi.Input<CredentialArgs | undefined>;
-    /** @default - plain text */
+    /** How the masters' certificates are checked. @default - plain text */
     readonly tls?: pulumi.Input<MesosTlsArgs | undefined>;
     /** For masters behind a bastion. @default - as the SSH configuration of the machine that runs Pulumi says */
     readonly connection?: pulumi.Input<RouteArgs | undefined>;

@@ -12,7 +12,7 @@ import type { BalancersInput, MarathonServerInput, MastersInput, ServerInput } f
 export type LateDeployment = "keep" | "rollBack";
 
 export interface MarathonDefinitionArgs<Definition = Record<string, unknown>> {
-    /** @default - that of the plugin's configuration, `mesos:marathon` */
+    /** The Marathon that runs it. @default - that of the plugin's configuration, `mesos:marathon` */
     readonly server?: pulumi.Input<MarathonServerInput>;
     /** As in Marathon's API; old spellings are accepted. @open */
     readonly definition: pulumi.Input<Definition>;
@@ -73,7 +73,7 @@ export class MarathonPod<Given = unknown> extends pulumi.CustomResource {
 }
 
 export interface MarathonGroupArgs {
-    /** @default - that of the plugin's configuration, `mesos:marathon` */
+    /** The Marathon that runs it. @default - that of the plugin's configuration, `mesos:marathon` */
     readonly server?: pulumi.Input<MarathonServerInput>;
     /** Absolute, never the root. */
     readonly groupId: string;
@@ -94,7 +94,7 @@ export class MarathonGroup extends pulumi.CustomResource {
 }
 
 export interface MetronomeJobArgs<Definition = Record<string, unknown>> {
-    /** @default - that of the plugin's configuration, `mesos:metronome` */
+    /** The Metronome that runs the job. @default - that of the plugin's configuration, `mesos:metronome` */
     readonly server?: pulumi.Input<ServerInput>;
     /** As in Metronome's API, without schedules. @open */
     readonly definition: pulumi.Input<Definition>;
@@ -116,7 +116,7 @@ export class MetronomeJob<Given = unknown> extends pulumi.CustomResource {
 }
 
 export interface MetronomeScheduleArgs<Definition = Record<string, unknown>> {
-    /** @default - that of the plugin's configuration, `mesos:metronome` */
+    /** The Metronome that runs the job. @default - that of the plugin's configuration, `mesos:metronome` */
     readonly server?: pulumi.Input<ServerInput>;
     /** Output of the job's resource, so that the job is created first. */
     readonly jobId: pulumi.Input<string>;
@@ -141,13 +141,13 @@ export class MetronomeSchedule<Given = unknown> extends pulumi.CustomResource {
 
 /** Amounts of resources, as Mesos names them. */
 export interface AmountsArgs {
-    /** @fraction */
+    /** Number of CPUs. @fraction */
     readonly cpus?: number;
     /** Memory, MiB. @fraction */
     readonly mem?: number;
     /** Disk space, MiB. @fraction */
     readonly disk?: number;
-    /** @fraction */
+    /** Number of GPUs. @fraction */
     readonly gpus?: number;
 }
 
@@ -187,7 +187,9 @@ export class MesosWeight extends pulumi.CustomResource {
 
 /** A machine as its agent registered it, or Mesos does not recognise it. */
 export interface MaintainedMachineArgs {
+    /** The agent's host name. */
     readonly hostname: string;
+    /** The agent's IPv4 address. */
     readonly ip: string;
 }
 
@@ -210,6 +212,7 @@ export class MesosMaintenance extends pulumi.CustomResource {
 
 /** A persistent volume. */
 export interface ReservedVolumeArgs {
+    /** Size, MiB. */
     readonly sizeMiB: number;
     /** In the task's folder. */
     readonly containerPath: string;

@@ -5,12 +5,6 @@ import type * as pulumi from "@pulumi/pulumi";
 export type FieldInput<Value> = pulumi.Input<Value | null | undefined>;
 
 /**
- * One of some words. Editors offer them, but any text compiles: the servers accept other letter cases, and in a variable or a JSON file
- * a word has the type `string`.
- */
-export type OneOf<Word extends string> = Word | (string & Record<never, never>);
-
-/**
  * Any object but a list. It must have a member and no index signature: in a union with `object` or a `Record`, the
  * compiler would accept every literal.
  */

@@ -53,11 +53,9 @@ new MarathonApp("parts", {
         container: record,
         env: json,
         labels: Object.fromEntries([[word, word]]),
-        healthChecks: [check, record, { protocol: word }, { protocol: "mesos_http" }],
+        healthChecks: [check, record],
         networks: constant.networks,
         constraints: widened.constraints,
-        unreachableStrategy: word,
-        resourceLimits: { cpus: word },
         user: null,
         role: undefined,
         uris: [word],
@@ -100,6 +98,13 @@ new MetronomeJob("job", { server: site.metronome, definition: { id: "job" } });
 new mesos.MesosQuota("quota", { ...site.api, role: "a" });
 export const outputs: pulumi.Output<unknown>[] = [site.endpointsOutput, site.workloadsOutput];
 export const addresses: string[] = new mesos.MesosSite().masters.endpoints.map(({ address }) => address);
+`;
+
+/** The generated type is that of the schema, in both directions. */
+const declarations = `
+import type { SiteDeclaration } from ${JSON.stringify(join(repository, "site/schema"))};
+export const toSchema = (site: mesos.SiteDeclaration): SiteDeclaration => site;
+export const fromSchema = (site: SiteDeclaration): mesos.SiteDeclaration => site;
 `;
 
 /** What the manual's excerpts take for granted. */
@@ -170,6 +175,10 @@ const mistakes: readonly (readonly [string, string])[] = [
     [app("env: { PORT: 80 }"), "is not assignable"],
     [app('env: { A: { secrt: "a" } }'), "'secrt' does not exist"],
     [app('labels: ["a"]'), "is not assignable"],
+    [app('healthChecks: [{ protocol: "MESOS_HTPP" }]'), `Type '"MESOS_HTPP"' is not assignable`],
+    [app('networks: [{ mode: "bridge" }]'), `Type '"bridge"' is not assignable`],
+    [app('resourceLimits: { cpus: "all" }'), `Type '"all"' is not assignable`],
+    [create("MetronomeSchedule", '{ id: "a", concurrencyPolicy: "NEVER" }'), `Type '"NEVER"' is not assignable`],
     [app("killSelection: 1"), "is not assignable"],
     [app("containers: []"), "'containers' does not exist"],
     [create("MarathonPod", '{ id: "/a", cmd: "serve" }'), "'cmd' does not exist"],
@@ -180,6 +189,7 @@ const mistakes: readonly (readonly [string, string])[] = [
     [`${parts} new mesos.BareMetalHost("a", { adress: address });`, "'adress' does not exist"],
     [`${parts} new mesos.ZooKeeperEnsemble("a", { hosts });`, "'site' is missing"],
     [`${parts} new mesos.AgentPool("a", { site, hosts });`, "'resources' is missing"],
+    ['new mesos.ComponentSite("a", { rehearsal: {} });', "'rehearsal' does not exist"],
     [`${parts} new mesos.MarathonService("a", { site, hosts, prot: 1 });`, "'prot' does not exist"],
 ];
 
@@ -203,7 +213,7 @@ const api = join(repository, "api.ts");
 let program: ts.Program;
 
 beforeAll(() => {
-    const sources = Object.entries({ untyped, wholeSite, typed, samples: renderSamples() });
+    const sources = Object.entries({ untyped, wholeSite, declarations, typed, samples: renderSamples() });
     mistakes.forEach(([code], index) => sources.push([`mistake${index}`, code]));
     for (const [name, code] of sources) writeFileSync(pathOf(name), IMPORTS + code);
     for (const { name, code } of manualExamples) writeFileSync(pathOf(name), code);
@@ -227,8 +237,14 @@ beforeAll(() => {
         },
     };
     const names = [...sources.map(([name]) => name), ...manualExamples.map(({ name }) => name)];
-    // Comments are most of the text, and no test reads them.
-    const host = { ...ts.createCompilerHost(options), jsDocParsingMode: ts.JSDocParsingMode.ParseNone };
+    const host = ts.createCompilerHost(options);
+    const read = host.getSourceFile.bind(host);
+    // Comments are most of the libraries' text, and no test reads those.
+    host.getSourceFile = (file, settings) =>
+        read(file, {
+            ...(settings as ts.CreateSourceFileOptions),
+            jsDocParsingMode: ts.JSDocParsingMode[file.includes("/node_modules/") ? "ParseNone" : "ParseAll"],
+        });
     program = ts.createProgram([...names.map(pathOf), example], options, host);
 }, 180_000);
 
@@ -247,6 +263,54 @@ test("untyped definitions compile", () => {
 
 test("a program that uses the outputs of a whole site compiles", () => {
     expect(listErrors("wholeSite")).toEqual([]);
+});
+
+test("the type of a declaration is that of the schema", () => {
+    expect(listErrors("declarations")).toEqual([]);
+});
+
+/** @returns the paths of all fields below a type, with what an editor shows about them */
+function listFields(type: ts.Type, path: string, seen: Set<ts.Type>): [string, string][] {
+    const checker = program.getTypeChecker();
+    if (seen.has(type)) return [];
+    seen.add(type);
+    if (type.isUnion()) return type.types.flatMap((variant) => listFields(variant, path, seen));
+    // Objects that a program passes on, but does not write.
+    if (
+        ["ComponentSite", "DeclaredHost", "Resource", "OutputInstance", "Promise"].includes(
+            type.getSymbol()?.name ?? "",
+        )
+    )
+        return [];
+    if ((type.flags & (ts.TypeFlags.Object | ts.TypeFlags.Intersection)) === 0) return [];
+    const item = type.getStringIndexType() ?? type.getNumberIndexType();
+    if (item !== undefined) return listFields(item, `${path}[]`, seen);
+    return type.getProperties().flatMap((field) => {
+        const own = `${path}.${field.name}`;
+        // The servers' own manuals explain definitions, and routes come from a site's outputs.
+        const inner = /^(definition|route|connection)$/.test(field.name)
+            ? []
+            : listFields(checker.getTypeOfSymbol(field), own, seen);
+        return [[own, ts.displayPartsToString(field.getDocumentationComment(checker))], ...inner];
+    });
+}
+
+test("the editor explains every argument of every exported class, at any depth", () => {
+    const checker = program.getTypeChecker();
+    const entry = checker.getSymbolAtLocation(program.getSourceFile(api) as ts.Node) as ts.Symbol;
+    const seen = new Set<ts.Type>();
+    const fields = checker.getExportsOfModule(entry).flatMap((exported) =>
+        checker
+            .getTypeOfSymbol(exported)
+            .getConstructSignatures()
+            .flatMap(({ parameters }) => parameters.filter(({ name }) => name === "args" || name.startsWith("__")))
+            .flatMap((args) => listFields(checker.getTypeOfSymbol(args), exported.name, seen)),
+    );
+    expect(Object.fromEntries(fields)).toMatchObject({
+        "AgentPool.resources.memMiB": expect.stringContaining("MiB") as string,
+        "ZooKeeperEnsemble.heapMiB": expect.stringContaining("Java heap") as string,
+    });
+    expect(fields.filter(([, description]) => description === "").map(([path]) => path)).toEqual([]);
 });
 
 test.each(manualExamples)("the manual's example $name compiles", ({ name }) => {
