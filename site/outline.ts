@@ -1,4 +1,5 @@
 /** The part of a plan that a query needs. Its cost hardly grows with the number of agents. */
+import type { RecordedResource } from "../clients/pulumiState";
 import { checkBastions, checkHosts } from "./checks/hosts";
 import { hostUses } from "./checks/hostUses";
 import { checkReferences } from "./checks/references";
@@ -15,10 +16,7 @@ import { parseSite } from "./validate";
 
 type Hosts = ReadonlyMap<string, Host>;
 
-interface Outline {
-    readonly site: SiteConfig;
-    readonly plan: SitePlan;
-}
+type Outline = { readonly site: SiteConfig; readonly plan: SitePlan } | undefined;
 
 /** @returns the pools with the hosts that are planned, and the other agents */
 function dividePools(site: SiteConfig, hosts: Hosts, isWanted: (host: Host) => boolean) {
@@ -54,7 +52,12 @@ function dividePools(site: SiteConfig, hosts: Hosts, isWanted: (host: Host) => b
     return { pools: Object.fromEntries(pools), otherAgents };
 }
 
-function planOutline(declared: SiteConfig, isWanted: (host: Host) => boolean): Outline | undefined {
+function planOutline(
+    parsed: SiteConfig,
+    isWanted: (host: Host) => boolean,
+    resources: readonly RecordedResource[],
+): Outline {
+    const declared = { ...parsed, place: parsed.openstack && readPlace(resources) };
     const { hosts: all, issues } = expandHosts(declared);
     const { pools, otherAgents } = dividePools(declared, all, isWanted);
     const hosts = new Map(all);
@@ -64,8 +67,7 @@ function planOutline(declared: SiteConfig, isWanted: (host: Host) => boolean): O
     const input = { site: divided, hosts, uses: hostUses(divided) };
     for (const check of [checkHosts, checkBastions, checkReferences]) check(input, report);
     if (issues.length + report.errors.length > 0) return undefined;
-    const chosen = choose(divided, new Choices());
-    const site = { ...chosen, place: chosen.openstack && readPlace([]) };
+    const site = choose(divided, new Choices(resources), resources);
     return { site: { ...site, pools: declared.pools }, plan: { ...makePlan(site, hosts, []), otherAgents } };
 }
 
@@ -73,13 +75,18 @@ function planOutline(declared: SiteConfig, isWanted: (host: Host) => boolean): O
  * Checks only the shape of a declaration and its hosts. Of the registered hosts that are nothing but agents, it plans only the wanted ones.
  * Such a plan must not be deployed.
  *
+ * @param resources the site's part of the state
  * @returns undefined if it takes the whole check, to plan the site or to name its errors
  */
-export function outlineSite(config: unknown, isWanted: (host: Host) => boolean): Outline | undefined {
+export function outlineSite(
+    config: unknown,
+    isWanted: (host: Host) => boolean,
+    resources: readonly RecordedResource[] = [],
+): Outline {
     const site = parseSite(config);
     if (site === undefined || site.rehearsal !== undefined) return undefined;
     try {
-        return planOutline(site, isWanted);
+        return planOutline(site, isWanted, resources);
     } catch {
         // Planners rely on the checks that were left out.
         return undefined;

@@ -1,7 +1,7 @@
 /** Connections to virtual machines. Their host keys and external addresses are only in Pulumi's state. */
 import type { Connection } from "../clients/ssh/connection";
 import type { SitePlan } from "../site/plan/types";
-import type { PulumiStack, StateResource } from "./pulumiStack";
+import type { StateResource } from "./pulumiStack";
 
 interface ConnectedHost {
     readonly host: string;
@@ -32,10 +32,9 @@ function readMachines(resources: readonly StateResource[]): Map<string, Connecti
 }
 
 /** The plan with the host keys of its virtual machines. It gets their external addresses only if one of them is the bastion. */
-export async function connectMachines(plan: SitePlan, stack: Pick<PulumiStack, "exportState">): Promise<SitePlan> {
+export function connectMachines(plan: SitePlan, resources: readonly StateResource[]): SitePlan {
     const instances = plan.openstack?.instances ?? [];
     if (instances.length === 0) return plan;
-    const resources = (await stack.exportState())?.resources ?? [];
     if (instances.some(({ connection }) => connection.isBastion)) return completeConnections(plan, resources);
     const machines = readMachines(resources);
     return mapConnections(plan, ({ host, connection }) => ({

@@ -1,5 +1,4 @@
 /** Apps, pods and jobs as the stack file declares them, to find what was never created and what differs. */
-import { existsSync } from "node:fs";
 import { changedFields } from "../clients/definitions/compare";
 import {
     type App,
@@ -14,22 +13,19 @@ import { normalizeJob } from "../clients/metronome/definitions";
 import { isEncrypted } from "../clients/pulumiState";
 import { isObject, type Json, type JsonObject } from "../common/json";
 import { planSiteWork, type SitePlan, secretsIn, type WorkPlan } from "../site";
-import { loadStack, parseStack } from "../site/load";
 import { listAllWork } from "../site/plan/work";
 import type { SiteConfig } from "../site/schema";
-import type { StackLocation } from "./location";
+import { loadSite, type StackLocation } from "./location";
 
 /** @returns undefined when a definition has errors: `check` shows them */
 export function planDeclaredWork(
-    { file, folder, recorded }: Omit<StackLocation, "stack">,
+    location: Omit<StackLocation, "stack">,
     site: SiteConfig,
     plan: SitePlan,
 ): WorkPlan | undefined {
-    const { values } = existsSync(file) ? loadStack(file) : parseStack("");
     // An outline may lack their agents.
     const planned = plan.otherAgents === undefined ? site : { ...site, reservations: {}, maintenance: {} };
-    // A program may have given secrets that the stack file lacks.
-    const result = planSiteWork(planned, plan, folder, recorded ? { ...values, hasSecret: () => true } : values);
+    const result = planSiteWork(planned, plan, location.folder, loadSite(location).values);
     return "work" in result ? result.work : undefined;
 }
 

@@ -1,30 +1,37 @@
 import type { RecordedResource } from "../clients/pulumiState";
 import type { ProcessResult } from "../common/process";
-import type { HeadStart } from "./headStart";
 import type { CommandOptions } from "./engine/stackCommands";
-import { PulumiStack } from "./pulumiStack";
-import type { StackFiles } from "./stackFiles";
+import type { StartEngine } from "./engine/start";
+import type { HeadStart } from "./headStart";
+import type { StackLocation } from "./location";
+import { SiteStack } from "./siteStack";
 
-/** A stack for queries. Its exports may lack most agents and node exporters, and show secrets, so they must never be stored or imported. */
-export class ExcerptStack extends PulumiStack {
+/**
+ * A stack for queries. Its exports may lack most agents and node exporters, and show secrets, so they must never be stored or imported.
+ *
+ * It decrypts the state only once: each start of the engine derives the key again, and downloads a remote state.
+ */
+export class ExcerptStack extends SiteStack implements HeadStart {
     protected override isReadOnly = true;
-    private revealed: Promise<readonly RecordedResource[]> | undefined;
-    private exported: HeadStart["exported"];
+    /** Once there is one, it answers all exports. */
+    public exported: HeadStart["exported"];
+    private parsed: Promise<readonly RecordedResource[]> | undefined;
 
-    /** All of its exports are then that of the head start. */
-    public static open({ folder, stack }: StackFiles, { exported }: HeadStart = {}): ExcerptStack {
-        const state = new ExcerptStack(folder, stack);
-        state.exported = exported;
-        return state;
+    /** @param headStart also another stack of this kind, whose export is then shared */
+    public constructor(site: Omit<StackLocation, "file">, headStart: HeadStart = {}, start?: StartEngine) {
+        super(site, start);
+        this.exported = headStart.exported;
     }
 
-    /** Reads only once: each start of the engine derives the key again, and downloads a remote state. */
-    public override revealResources(): Promise<readonly RecordedResource[]> {
-        return (this.revealed ??= super.revealResources());
+    public override revealAll(): Promise<readonly RecordedResource[]> {
+        return (this.parsed ??= super.revealAll());
     }
 
     public override async tryCommand(args: readonly string[], options: CommandOptions = {}): Promise<ProcessResult> {
-        const exported = args[1] === "export" ? await this.exported : undefined;
-        return exported ?? super.tryCommand(args, { ...options, isExcerpt: true });
+        const isExport = args[1] === "export";
+        const exported = isExport ? await this.exported : undefined;
+        const result = exported ?? (await super.tryCommand(args, { ...options, isExcerpt: true }));
+        if (isExport && args.includes("--show-secrets") && result.code === 0) this.exported = Promise.resolve(result);
+        return result;
     }
 }

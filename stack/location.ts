@@ -1,31 +1,29 @@
-/** A stack as the commands see it: its file and its outputs. */
+/** Where a site is declared, and its plan. */
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
-import { findPulumiProject } from "../clients/pulumiProject";
+import { findPulumiProject, readProjectDefaults } from "../clients/pulumiProject";
 import type { RecordedResource } from "../clients/pulumiState";
+import { UserError } from "../common/errors";
 import type { Origins } from "../components/site/inspector";
 import { formatIssues, planSite, type PlanResult, type SitePlan } from "../site";
 import { selectSiteResources, type SiteRecord } from "../site/deployed/record";
-import type { ReadResources } from "../site/deployed/state";
-import { mergeSiteFiles } from "../site/siteSources";
-import { expandHome, type LoadedStack, loadStack, type StackValues } from "../site/load";
+import { expandHome, type LoadedStack, loadStack, parseStack } from "../site/load";
 import { outlineSite } from "../site/outline";
 import type { Host } from "../site/plan/hosts";
 import type { SiteConfig } from "../site/schema";
+import { mergeSiteFiles } from "../site/siteSources";
 import { listKeptValues, withKeptValues } from "../site/upgrade";
 import type { ChangedDefault } from "../site/upgrade/changedDefault";
 import "../workloads";
-import { locateStack, type StackFiles } from "./stackFiles";
+import type { StackFiles } from "./stackFiles";
 
 export { findProject, locateStack } from "./stackFiles";
 
-/** A site that a program declares: from the state, or from a run of the program. */
-export interface RecordedSite extends Omit<SiteRecord, "declaration"> {
+/** A site that a program declares: from its record, or from a run of the program. */
+export interface RecordedSite extends Pick<SiteRecord, "name" | "secrets"> {
     readonly cluster: string;
     /** As under `pulumi-mesos:site` in a stack file. */
     readonly config: unknown;
-    /** Ids of the stack's apps, pods and jobs. */
-    readonly workIds: readonly string[];
     /** Those of the whole program. */
     readonly resources: readonly RecordedResource[];
     /** @default - it is from the state */
@@ -41,18 +39,44 @@ export interface StackLocation extends StackFiles {
     readonly keptValues?: readonly ChangedDefault[];
 }
 
-type Additions = Pick<StackLocation, "rehearsal" | "keptValues">;
+/** A site that has passed its checks. */
+export interface ValidSite extends StackLocation {
+    readonly site: SiteConfig;
+    readonly plan: SitePlan;
+}
 
-const withAdditions = (config: unknown, { rehearsal, keptValues = [] }: Additions): unknown =>
-    withKeptValues(rehearsal === undefined ? config : { ...(config as object), rehearsal }, keptValues);
+type Declared = Omit<StackLocation, "stack">;
 
-const readDeclaration = ({ file, folder, recorded }: StackLocation) =>
-    recorded === undefined ? loadStack(file) : mergeSiteFiles(recorded.config, folder);
+/** The stack of a program need not have a file. */
+export function loadProgramStack({ file, folder }: Declared): LoadedStack {
+    const project = findPulumiProject(folder);
+    return existsSync(file)
+        ? loadStack(file)
+        : parseStack("", undefined, project?.name, folder, project && readProjectDefaults(project));
+}
+
+/** The declaration and the stack's values. A program's site looks like that of a stack file. */
+export function loadSite(location: Declared): LoadedStack {
+    const { file, folder, recorded } = location;
+    if (recorded === undefined) return loadStack(file);
+    const stack = loadProgramStack(location);
+    const { config, issues, warnings, groups, locate } = mergeSiteFiles(recorded.config, folder);
+    // The program may give secrets that the stack file lacks, and reports those that are missing.
+    const values = { ...stack.values, hasSecret: () => true };
+    return {
+        ...stack,
+        config: expandHome(config),
+        issues,
+        warnings,
+        hostGroups: groups,
+        values,
+        locate: (found) => [...locate(found)],
+    };
+}
 
 /**
  * For a verb that works on the site as it is deployed, even if the declaration has yet to choose between that and a new default.
  *
- * @param resources those of the whole stack
  * @param isKept @default - all that differ from their defaults
  */
 export function keepDeployed(
@@ -61,79 +85,51 @@ export function keepDeployed(
     isKept: (change: ChangedDefault) => boolean = () => true,
 ): StackLocation {
     const own = selectSiteResources(location.recorded?.name, resources);
-    return { ...location, keptValues: listKeptValues(expandHome(readDeclaration(location).config), own, isKept) };
+    return { ...location, keptValues: listKeptValues(loadSite(location).config, own, isKept) };
 }
 
-/** The other parameters are those of {@link planSite}. */
+export interface PlanOptions {
+    /** The site's part of the state, for the addresses, ports and users that were chosen. @default - those of a new site */
+    readonly resources?: readonly RecordedResource[];
+    /** Whether a query may be about this host; see {@link outlineSite}. @default - the whole site is checked and planned */
+    readonly isWanted?: (host: Host) => boolean;
+    /** Whether the files that the site copies to hosts are read. @default false */
+    readonly readsFiles?: boolean;
+}
+
+export function planLocation(
+    location: Declared,
+    { resources = [], isWanted, readsFiles }: PlanOptions = {},
+): PlanResult {
+    const { file, folder, rehearsal, keptValues = [] } = location;
+    const stack = loadSite(location);
+    if (stack.issues.length > 0) return { issues: stack.locate(stack.issues, file) };
+    const marked = rehearsal === undefined ? stack.config : { ...(stack.config as object), rehearsal };
+    const config = withKeptValues(marked, keptValues);
+    const work = { root: folder, config: (name: string) => stack.values.config(name) };
+    const result =
+        (isWanted && outlineSite(config, isWanted, resources)) ??
+        planSite(config, () => resources, readsFiles ? folder : undefined, undefined, work);
+    return "issues" in result ? { issues: stack.locate(result.issues, file) } : result;
+}
+
+/**
+ * For a stack file that may belong to no project.
+ *
+ * @param root the folder to which its paths refer. @default - its project's, and the files for hosts are not read
+ */
 export function planStackFile(
     file: string,
-    readResources?: ReadResources,
     root?: string,
-    additions: Additions = {},
 ): { readonly stack: LoadedStack; readonly result: PlanResult } {
-    const stack = loadStack(file);
-    const work = {
-        root: root ?? findPulumiProject(dirname(file))?.folder ?? dirname(file),
-        config: (name: string) => stack.values.config(name),
-    };
-    const result: PlanResult =
-        stack.issues.length > 0
-            ? { issues: stack.issues }
-            : planSite(withAdditions(stack.config, additions), readResources, root, undefined, work);
-    return { stack, result: "issues" in result ? { issues: stack.locate(result.issues, file) } : result };
+    const folder = root ?? findPulumiProject(dirname(file))?.folder ?? dirname(file);
+    return { stack: loadStack(file), result: planLocation({ file, folder }, { readsFiles: root !== undefined }) };
 }
 
-export function planLocation(location: StackLocation, readResources?: ReadResources): PlanResult {
-    const { file, folder, recorded } = location;
-    if (recorded === undefined) return planStackFile(file, readResources, undefined, location).result;
-    const { config, issues, locate } = mergeSiteFiles(recorded.config, folder);
-    let values: StackValues | undefined;
-    const readValue = (name: string) =>
-        existsSync(file) ? (values ??= loadStack(file).values).config(name) : undefined;
-    const work = { root: folder, config: readValue };
-    const result =
-        issues.length > 0
-            ? { issues }
-            : planSite(withAdditions(expandHome(config), location), readResources, undefined, undefined, work);
-    return "issues" in result ? { issues: locate(result.issues) } : result;
-}
-
-/**
- * @param readResources the state, for the ports and users that were chosen. @default - those of a new site
- * @throws {Error} with every error in the declaration
- */
-export function requirePlan(
-    location: StackLocation,
-    readResources?: ReadResources,
-): { readonly plan: SitePlan; readonly site: SiteConfig } {
-    const result = planLocation(location, readResources);
-    const source = location.recorded === undefined ? location.file : "the site in the state";
-    if ("issues" in result) throw new Error(`${source} has errors\n${formatIssues(result.issues)}`);
-    return result;
-}
-
-/**
- * Like {@link requirePlan}, for a query: see {@link outlineSite}.
- *
- * @param isWanted whether the query may be about this host
- */
-export function requireOutline(
-    location: StackLocation,
-    isWanted: (host: Host) => boolean,
-): { readonly plan: SitePlan; readonly site: SiteConfig } {
-    const { config, issues } = readDeclaration(location);
-    const outline =
-        issues.length === 0 ? outlineSite(withAdditions(expandHome(config), location), isWanted) : undefined;
-    return outline ?? requirePlan(location);
-}
-
-/**
- * Plans the site of a stack file.
- *
- * @param folder the folder of Pulumi.yaml
- * @throws {UsageError} when there is no stack file
- * @throws {Error} with every error in the stack file
- */
-export function planStack(stack: string, folder: string): { readonly plan: SitePlan; readonly site: SiteConfig } {
-    return requirePlan(locateStack({ stack, cwd: folder }));
+/** @throws {UserError} with every error in the declaration */
+export function requirePlan(location: StackLocation, options?: PlanOptions): ValidSite {
+    const result = planLocation(location, options);
+    if ("plan" in result) return { ...location, site: result.site, plan: result.plan };
+    const source = location.recorded === undefined ? location.file : "the program's site";
+    throw new UserError(`${source} has errors; nothing was changed\n${formatIssues(result.issues)}`);
 }

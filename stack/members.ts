@@ -1,5 +1,6 @@
 /** The current hosts of elastic pools, for commands that must not take absent hosts for lost ones. */
 import { HttpOpenStack } from "../clients/openstack/client";
+import type { RecordedResource } from "../clients/pulumiState";
 import { firstLine } from "../common/errors";
 import { updateRunContext } from "../common/runContext";
 import { cloudRef } from "../provider/sdk/cloudRef";
@@ -9,18 +10,21 @@ import type { PulumiStack } from "./pulumiStack";
 
 type StateSource = Pick<PulumiStack, "exportState">;
 
+/** @param resources the site's part of the state */
+export function listMembers(plan: SitePlan, resources: readonly RecordedResource[]): ReadonlySet<string> {
+    if (listElasticPools(plan).length === 0) return new Set();
+    // A deployed pool may be below `min`, if the cloud refuses its hosts.
+    const resize = resources.length === 0 ? undefined : { add: [], remove: [] };
+    return chooseMembers(plan, findRecordedHosts(resources, plan), resize);
+}
+
 /** If the state cannot be read, the pools are taken to have their minimum size, with the reason on standard error. */
 export async function readMembers(plan: SitePlan, stack: StateSource): Promise<ReadonlySet<string>> {
     if (listElasticPools(plan).length === 0) return new Set();
-    try {
-        const { resources = [] } = (await stack.exportState()) ?? {};
-        // A deployed pool may be below `min`, if the cloud refuses its hosts.
-        const resize = resources.length === 0 ? undefined : { add: [], remove: [] };
-        return chooseMembers(plan, findRecordedHosts(resources, plan), resize);
-    } catch (error) {
+    const state = await stack.exportState().catch((error: unknown) => {
         process.stderr.write(`continuing without the size of the elastic pools: ${firstLine(error)}\n`);
-        return chooseMembers(plan, new Set());
-    }
+    });
+    return listMembers(plan, state?.resources ?? []);
 }
 
 /** If the state is lost, the members are the site's servers in the cloud, also for every engine that this process starts. */

@@ -1,25 +1,24 @@
 /** The secrets of a stack with which commands ask the site's servers. */
 import type { Credential } from "../clients/credential";
 import { asObject, asString, objectsIn } from "../common/json";
+import type { SiteRecord } from "../site/deployed/record";
 import { withAuthorities } from "../site/plan/certificates";
 import { agentPaths } from "../site/plan/paths";
 import type { SitePlan } from "../site/plan/types";
-import type { StackLocation } from "./location";
-import type { PulumiStack } from "./pulumiStack";
+import type { SiteStack } from "./siteStack";
 
-type State = Pick<PulumiStack, "revealResources">;
+type State = Pick<SiteStack, "readRecord" | "revealResources">;
 
-/** @returns undefined, with the reason on standard error, when the output is not available */
-async function tryStackOutput(state: State, name: string, what: string): Promise<unknown> {
+/** @returns undefined, with the reason on standard error, when there is none */
+async function tryRecord(state: State): Promise<SiteRecord | undefined> {
     try {
-        const resources = await state.revealResources();
-        const value = resources.find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs?.[name];
-        if (value === undefined) throw new Error(`the stack has no output "${name}"`);
-        return value;
+        const record = await state.readRecord();
+        if (record === undefined) throw new Error("no up has recorded the site yet");
+        return record;
     } catch (error) {
         // The engine ends its output with the cause. Our own messages end with a fix.
         const lines = (error as Error).message.split("\n").filter((line) => !line.startsWith("  fix: "));
-        process.stderr.write(`continuing without ${what}: ${lines.at(-1)}\n`);
+        process.stderr.write(`continuing without the operator's credential: ${lines.at(-1)}\n`);
         return undefined;
     }
 }
@@ -31,6 +30,8 @@ export interface StackSecrets {
     readonly agentsShareLogin?: boolean;
     /** Certificates of the site's own authority, PEM. */
     readonly authorities: string | undefined;
+    /** Those of the site's record, by name. @default - none */
+    readonly passwords?: SiteRecord["secrets"];
     /** The plan with these certificates filled in. */
     readonly plan: SitePlan;
 }
@@ -50,37 +51,21 @@ async function isOnAgents(state: State, { secret }: Credential): Promise<boolean
     });
 }
 
-/** Reads the outputs of the last `up`. Without one, the command continues without them. */
-export async function readStackSecrets(
-    { recorded }: Pick<StackLocation, "recorded">,
-    plan: SitePlan,
-    state: State,
-): Promise<StackSecrets> {
-    if (recorded !== undefined) {
-        const { principal, secret } = plan.operator;
-        const authorities = plan.certificates && recorded.authorities;
-        return completePlan(plan, { principal, secret: recorded.secrets[secret] ?? "" }, authorities);
-    }
-    const operator = (await tryStackOutput(state, "operator", "the operator's credential")) as Credential | undefined;
-    // One warning is enough if the state cannot be read.
-    const authorities =
-        operator &&
-        plan.certificates &&
-        (await tryStackOutput(state, "authorities", "the certificates of the site's authority"));
-    const agentsShareLogin = operator && (await isOnAgents(state, operator));
-    return { ...completePlan(plan, operator, authorities), agentsShareLogin };
-}
-
-function completePlan(plan: SitePlan, operator: Credential | undefined, authorities: unknown): StackSecrets {
-    return typeof authorities === "string"
-        ? { operator, authorities, plan: withAuthorities(plan, authorities) }
-        : { operator, authorities: undefined, plan };
+/** Reads the record of the last `up`. Without one, the command continues without them. */
+export async function readStackSecrets(plan: SitePlan, state: State): Promise<StackSecrets> {
+    const record = await tryRecord(state);
+    const secret = record?.secrets[plan.operator.secret];
+    const operator = secret === undefined ? undefined : { principal: plan.operator.principal, secret };
+    const authorities = (plan.certificates && record?.authorities) || undefined;
+    return {
+        operator,
+        agentsShareLogin: operator && (await isOnAgents(state, operator)),
+        authorities,
+        passwords: record?.secrets,
+        plan: authorities === undefined ? plan : withAuthorities(plan, authorities),
+    };
 }
 
 /** @returns the certificates by which the site's pages are known; undefined if they have none, or none yet */
-export const readPageAuthorities = async (
-    location: Pick<StackLocation, "recorded">,
-    plan: SitePlan,
-    state: State,
-): Promise<string | undefined> =>
-    plan.pages === undefined ? undefined : (await readStackSecrets(location, plan, state)).authorities || undefined;
+export const readPageAuthorities = async (plan: SitePlan, state: State): Promise<string | undefined> =>
+    plan.pages === undefined ? undefined : (await readStackSecrets(plan, state)).authorities;

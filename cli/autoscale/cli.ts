@@ -9,26 +9,26 @@ import { ResizeEngine } from "../../operations/autoscale/engine";
 import { readJournal, writeJournal } from "../../operations/autoscale/journal";
 import { connectToSite } from "../../operations/autoscale/observe";
 import { createPages, formatStatus } from "../../operations/autoscale/pages";
+import { openSite } from "../../operations/observe/connect";
 import { readPoolCloud } from "../../operations/observe/pools/cloud";
 import { backUpDeployed } from "../../operations/backup/stateBackup";
 import { startPage } from "../../programs/pages/server";
 import { answerStatus } from "../../programs/service/statusServer";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
 import { deploy } from "../../stack/deploy/deploy";
-import { locateStack, planStack, type StackLocation } from "../../stack/location";
-import { completeAddresses } from "../../stack/placedSite";
+import { locateStack, requirePlan, type StackLocation, type ValidSite } from "../../stack/location";
 import { PulumiStack } from "../../stack/pulumiStack";
 import type { AutoscaleOptions } from "./verb";
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
-function readSettings({ stack, folder, file }: StackLocation, { site, plan } = planStack(stack, folder)) {
+function readSettings({ file, site, plan }: ValidSite) {
     if (site.autoscaler === undefined) throw new UsageError(`${file} declares no autoscaler; see docs/autoscaling.md`);
     return { ...site.autoscaler, cluster: site.cluster, address: plan.autoscaler?.connection.address };
 }
 
 function createAutoscaler(location: StackLocation, bundle?: string): Autoscaler {
-    const { cluster } = readSettings(location);
+    const { cluster } = readSettings(requirePlan(location));
     const file = join(findStateFolder(), "autoscaler", `${cluster}.json`);
     const journal = readJournal(file);
     return new Autoscaler({
@@ -51,8 +51,8 @@ function createAutoscaler(location: StackLocation, bundle?: string): Autoscaler 
 export async function serve(location: StackLocation, bundle?: string): Promise<never> {
     await updateCheckout(location, log, bundle);
     Object.assign(process.env, prepareCloudVariables(location, "change"));
-    const planned = await completeAddresses(planStack(location.stack, location.folder), location);
-    const { host, address, port, pollSec } = readSettings(location, planned);
+    const open = await openSite({ stack: location.stack, cwd: location.folder });
+    const { host, address, port, pollSec } = readSettings(open);
     const autoscaler = createAutoscaler(location, bundle);
     // Address and port also keep a second autoscaler from starting, on this host or on another.
     await startPage({ host: address, port }, ({ path }) => answerStatus(path, createPages(autoscaler.status))).catch(

@@ -5,19 +5,14 @@ import { RELEASE_ACTIONS } from "../../clients/releases/types";
 import type { Route } from "../../clients/ssh/connection";
 import { formatCommand } from "../../common/commandText";
 import { UsageError } from "../../common/errors";
+import { openSite } from "../../operations/observe/connect";
 import { toUserUrl } from "../../programs/pages/settings";
-import { withAuthorities } from "../../site/plan/certificates";
 import { routeToMembers, routeToScheduler } from "../../site/plan/routes";
 import { schedulerServer } from "../../site/plan/schedulers";
 import { listServices } from "../../site/plan/services";
 import type { SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
-import { connectMachines } from "../../stack/connections";
-import { requirePlan, type StackLocation } from "../../stack/location";
-import { completeAddresses, locateDeployed } from "../../stack/placedSite";
-import { PulumiStack } from "../../stack/pulumiStack";
-import { readPageAuthorities } from "../../stack/stackSecrets";
-import { locateSite } from "../../stack/recordedSite";
+import { readPageAuthorities, readStackSecrets } from "../../stack/stackSecrets";
 import { buildJobId, planBuilds } from "../../workloads/builds/plan/definitions";
 import { launcherOf, launchTokenSecret } from "../../workloads/builds/plan/launcher";
 import { BuildError, type BuildLauncher, openMetronome, openStore } from "./launchers";
@@ -37,15 +32,6 @@ function parseAssignments(option: string, form: string, assignments: readonly st
     );
 }
 
-/** The plan of the site, with the certificates of its own authority where Metronome's are signed by it. */
-async function planTrustingSite(location: StackLocation): Promise<{ plan: SitePlan; site: SiteConfig }> {
-    const { stack, folder, recorded } = location;
-    const { plan, site } = await completeAddresses(requirePlan(await locateDeployed(location)), location);
-    if (site.metronome?.tls?.issuer !== "site") return { plan, site };
-    const { authorities = "" } = recorded ?? (await new PulumiStack(folder, stack).readOutputs());
-    return { plan: withAuthorities(plan, authorities), site };
-}
-
 function metronomeEndpoint(site: SiteConfig, plan: SitePlan): Endpoint {
     const { urls, ca, user } = schedulerServer("metronome", site, plan);
     const password = process.env["METRONOME_PASSWORD"];
@@ -62,22 +48,19 @@ interface BuildSite {
     readonly openLauncher: (build: Omit<SelectedBuild, "buildName">) => Promise<BuildLauncher>;
 }
 
-async function openBuildSite(options: Parameters<typeof locateSite>[0]): Promise<BuildSite> {
-    const location = await locateSite(options);
-    const { plan: declared, site } = await planTrustingSite(location);
-    const stack = new PulumiStack(location.folder, location.stack);
-    const plan = await connectMachines(declared, stack);
-    stack.narrowTo(location);
+async function openBuildSite(options: Parameters<typeof openSite>[0]): Promise<BuildSite> {
+    const { site, plan: planned, state } = await openSite(options);
+    const plan = site.metronome?.tls?.issuer === "site" ? (await readStackSecrets(planned, state)).plan : planned;
     const page = planBuilds(site, plan)?.url ?? "";
     const route = routeToMembers(listServices(plan).filter(({ host }) => host === site.workloads.builds?.store.host));
     let reading: Promise<string | undefined> | undefined;
     const openLauncher: BuildSite["openLauncher"] = async (build) => {
         if (launcherOf(site) === "metronome")
             return openMetronome(new MetronomeClient(metronomeEndpoint(site, plan)), build);
-        const token = await (reading ??= stack.readSecret(launchTokenSecret));
+        const token = await (reading ??= state.readSecret(launchTokenSecret));
         if (token === undefined)
             throw new BuildError(`the store does not launch builds yet\n  fix: run \`${formatCommand("up")}\``);
-        const ca = await readPageAuthorities(location, plan, stack);
+        const ca = await readPageAuthorities(plan, state);
         return openStore({ page, route, token, ca }, build.variant);
     };
     return { site, plan, page, route, openLauncher };

@@ -25,10 +25,10 @@ function listSubjects(version: string, listings: readonly Listing[]): Subject[] 
 
 /** @returns the exit status */
 export async function manageRuns(name: string, options: BuildOptions): Promise<number> {
-    const { site, plan, state, location } = await openSite(options);
+    const { site, plan, state } = await openSite(options);
     const builds = listBuildNames(site, name);
     const route = routeToMembers(listServices(plan).filter(({ host }) => host === site.workloads.builds?.store.host));
-    const ca = options.list === true ? undefined : await readPageAuthorities(location, plan, state);
+    const ca = options.list === true ? undefined : await readPageAuthorities(plan, state);
     const store = new ReleasesClient(plan.workloads.builds?.url ?? "", route, ca);
     const listings = await Promise.all(builds.map((build) => readListing(store, build)));
     if (options.list === true) {

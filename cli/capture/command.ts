@@ -17,9 +17,9 @@ import { connectServers, type OpenSite, openSite } from "../../operations/observ
 import type { SiteServers } from "../../operations/observe/servers";
 import { formatIssues, planSiteWork, type WorkPlan } from "../../site";
 import { keepImageUser } from "../../site/plan/dockerUsers";
-import { listConfigKeys, type LoadedStack, loadStack, parseStack } from "../../site/load";
+import { listConfigKeys } from "../../site/load";
 import { listDeclaredIds } from "../../stack/declaredWork";
-import type { StackLocation } from "../../stack/location";
+import { loadProgramStack, loadSite, type StackLocation } from "../../stack/location";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { Passwords } from "./passwords";
 import { type Tidied, tidyItem, tidyJob } from "./tidy";
@@ -105,8 +105,6 @@ function findObstacle(id: string, definition: JsonObject, file: string): string 
     return reference && `its text ${reference} would be read as a reference`;
 }
 
-const readStack = (file: string): LoadedStack => (existsSync(file) ? loadStack(file) : parseStack(""));
-
 /** The exact values, with one run of the engine for all of them. */
 async function readStoredSecrets(
     { folder, stack }: StackLocation,
@@ -133,8 +131,8 @@ async function readStoredSecrets(
 }
 
 /** Those of everything that runs, and the secrets that declared apps and jobs use. */
-async function collectPasswords(all: readonly Running[], { location }: OpenSite, work: WorkPlan): Promise<Passwords> {
-    const { values } = readStack(location.file);
+async function collectPasswords(all: readonly Running[], location: OpenSite, work: WorkPlan): Promise<Passwords> {
+    const { values } = loadProgramStack(location);
     const stored = await readStoredSecrets(
         location,
         work.secrets.filter((name) => values.hasSecret(name)),
@@ -149,17 +147,18 @@ async function collectPasswords(all: readonly Running[], { location }: OpenSite,
 /** Secrets come before their file, so an interrupted run leaves a valid stack. @returns how many files were written */
 async function writeFiles(
     all: readonly Running[],
-    { location, site }: OpenSite,
+    open: OpenSite,
     passwords: Passwords,
     isDryRun: boolean,
 ): Promise<number> {
-    const stack = new PulumiStack(location.folder, location.stack);
+    const { site, folder } = open;
+    const stack = new PulumiStack(folder, open.stack);
     let hasSecrets = false;
     let written = 0;
     for (const running of all) {
         const { kind, id } = running;
         const path = join(site[fieldOf(running)][0] ?? fieldOf(running), `${id}.yaml`);
-        const file = resolve(location.folder, path);
+        const file = resolve(folder, path);
         const tidied = running.tidy();
         const obstacle = findObstacle(id, tidied.definition, file);
         if (obstacle !== undefined) {
@@ -185,18 +184,16 @@ async function writeFiles(
 }
 
 /** The servers accept more than `check` does, such as two apps with one service port. */
-function warnOfErrors({ location, site, declared }: OpenSite): void {
-    const { folder, file, recorded } = location;
+function warnOfErrors(open: OpenSite): void {
+    const { folder, file, site, declared } = open;
     const foldersOf = (field: "apps" | "jobs"): string[] =>
         site[field].length === 0 && existsSync(join(folder, field)) ? [field] : site[field];
-    const stack = readStack(file);
-    // A program may have given secrets that the stack file lacks.
-    const values = recorded ? { ...stack.values, hasSecret: () => true } : stack.values;
+    const stack = loadSite(open);
     const result = planSiteWork(
         { ...site, apps: foldersOf("apps"), jobs: foldersOf("jobs") },
         declared,
         folder,
-        values,
+        stack.values,
     );
     const issues = [...("issues" in result ? result.issues : []), ...(stack.sizeError ? [stack.sizeError] : [])];
     if (issues.length === 0) return;
@@ -209,10 +206,10 @@ function warnOfErrors({ location, site, declared }: OpenSite): void {
 /** @returns the exit status */
 export async function captureWork(ids: readonly string[], options: CaptureOptions): Promise<number> {
     const open = await openSite(options);
-    const { site, location } = open;
+    const { site } = open;
     if (site.marathon === undefined && site.metronome === undefined)
         throw new UserError(
-            `${location.file} names neither Marathon nor Metronome\n  fix: add marathon: {existing: {urls: [URL]}}`,
+            `${open.file} names neither Marathon nor Metronome\n  fix: add marathon: {existing: {urls: [URL]}}`,
         );
     const servers = await connectServers(open);
     const { work } = servers.access;

@@ -21,7 +21,7 @@ import { EXAMPLE_FILE, STACK_FILE } from "./project";
 
 /** @throws {UserError} when the example was edited, and has errors */
 export function describeSite(): Block[] {
-    const { stack, result } = planStackFile(EXAMPLE_FILE, undefined, PROJECT_DIR);
+    const { stack, result } = planStackFile(EXAMPLE_FILE, PROJECT_DIR);
     if ("issues" in result) throw new UserError(formatIssues(stack.locate(result.issues, EXAMPLE_FILE)));
     const { site, plan } = result;
     const planned = planSiteWork(site, plan, PROJECT_DIR, stack.values);

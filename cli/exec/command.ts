@@ -49,7 +49,7 @@ export async function execInTask(name: string, command: readonly string[], optio
         );
     if (task.containerId === undefined)
         throw new UserError(`Mesos has not reported the container of ${describeTask(task)}\n  fix: try again`);
-    const target = await findHost(site, task.host);
+    const target = findHost(site, task.host);
     if (selection.subject.kind !== "task" && !json)
         process.stderr.write(`entering ${task.owner.name}: ${describeTask(task)}\n`);
     const hasTerminal = tty ?? (!json && isatty(0) && isatty(1));

@@ -116,10 +116,10 @@ export async function proposeAppStack(
     cwd: string,
     givenReader?: string,
 ): Promise<AppStack> {
-    const { location, state, site, plan: planned } = await openSite({ stack, cwd });
+    const open = await openSite({ stack, cwd });
+    const { site } = open;
     if (site.marathon === undefined) throw new UsageError(`--apps-of is "${stack}", but that site has no Marathon`);
-    const { plan } =
-        planned.certificates === undefined ? { plan: planned } : await readStackSecrets(location, planned, state);
+    const { plan } = open.plan.certificates === undefined ? open : await readStackSecrets(open.plan, open.state);
     const source = { stack, site, plan };
     const reader = chooseReader(name, givenReader, source);
     const folder = `${name}-apps`;
@@ -131,6 +131,6 @@ export async function proposeAppStack(
         throw new UsageError(
             `the addresses or certificates of ${stack} are not known yet\n  fix: run pulumi-mesos up -s ${stack} first, with access to its state`,
         );
-    const move = findOwnProgram(location.folder) === undefined ? "" : adviseOwnProject(name, stack);
+    const move = findOwnProgram(open.folder) === undefined ? "" : adviseOwnProject(name, stack);
     return { text: `${stackHeader}${text}`, folder, advice: move + advise(name, reader, source) };
 }

@@ -30,7 +30,7 @@ async function showJournal(
     request: Request,
 ): Promise<number> {
     warnOfUnusedOptions({ stderr: request.stderr }, "on a service: its journal has both streams");
-    const target = await findHost(site, name);
+    const target = findHost(site, name);
     const { host } = target;
     const specs = listServices(site.plan).filter((spec) => spec.host === host);
     const units = findUnits(host, specs, service);

@@ -9,7 +9,7 @@ import { formatIssues } from "../../common/issue";
 import { hideUrlCredentials } from "../../common/urlCredentials";
 import { loadStack } from "../../site/load";
 import { locateStack, type StackLocation } from "../../stack/location";
-import { PulumiStack } from "../../stack/pulumiStack";
+import { SiteStack } from "../../stack/siteStack";
 import { addPins, findUnpinned, type UnpinnedSource } from "./sources";
 import type { PinOptions } from "./verb";
 
@@ -22,7 +22,7 @@ function readAuthorities(file: string): string {
 }
 
 async function readLogin({ folder, stack }: StackLocation, secret: string): Promise<string> {
-    const login = await new PulumiStack(folder, stack).readOnly().readConfigSecret(secret);
+    const login = await new SiteStack({ folder, stack }).readOnly().readConfigSecret(secret);
     if (login !== undefined) return login;
     throw new UserError(`the stack has no secret ${secret}: pulumi-mesos config set -s ${stack} --secret ${secret}`);
 }

@@ -3,6 +3,7 @@ import { openSsh } from "../../clients/ssh/ssh";
 import { UsageError, UserError } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
 import { formatNames } from "../../common/wording";
+import { type OpenSite, openSite } from "../../operations/observe/connect";
 import { type DeployedHost, listDeployedHosts, selectHosts } from "../../operations/reboot/hosts";
 import type { RebootSettings } from "../../operations/reboot/hostSteps";
 import { Rebooter } from "../../operations/reboot/rebooter";
@@ -10,13 +11,9 @@ import { type HostResult, isSuccess, RebootRun } from "../../operations/reboot/r
 import { Connections } from "../../provider/resources/connections";
 import { createLiveClients } from "../../provider/rollout/liveClients";
 import { hostDependencies } from "../../provider/rollout/tiers";
-import { mergeSiteFiles } from "../../site/siteSources";
-import { loadStack } from "../../site/load";
 import { listServices } from "../../site/plan/services";
-import { requirePlan, type StackLocation } from "../../stack/location";
-import { completeAddresses, locateDeployed } from "../../stack/placedSite";
-import { PulumiStack } from "../../stack/pulumiStack";
-import { locateSite } from "../../stack/recordedSite";
+import { loadSite } from "../../stack/location";
+import { SiteStack } from "../../stack/siteStack";
 import type { RebootOptions } from "./verb";
 
 function readSettings(
@@ -38,13 +35,13 @@ function readSettings(
 }
 
 /** The state has the services as they run, with the passwords for their health checks. */
-async function readHosts(location: StackLocation): Promise<DeployedHost[]> {
-    const { plan } = await completeAddresses(requirePlan(await locateDeployed(location)), location);
-    const stack = new PulumiStack(location.folder, location.stack).readOnly();
+async function readHosts(open: OpenSite): Promise<DeployedHost[]> {
+    // An excerpt may lack most agents.
+    const stack = new SiteStack(open).readOnly();
     const resources = (await stack.exportState()) === undefined ? [] : await stack.revealResources();
-    const hosts = listDeployedHosts(resources, plan.cluster, listServices(plan));
+    const hosts = listDeployedHosts(resources, open.plan.cluster, listServices(open.declared));
     if (hosts.length > 0) return hosts;
-    throw new UserError(`the stack ${location.stack} has no services on hosts\n  fix: run pulumi-mesos up first`);
+    throw new UserError(`the stack ${open.stack} has no services on hosts\n  fix: run pulumi-mesos up first`);
 }
 
 function summarize(results: readonly HostResult[]): string {
@@ -64,11 +61,9 @@ function summarize(results: readonly HostResult[]): string {
 /** @returns the exit status */
 export async function runReboot(names: readonly string[], options: RebootOptions): Promise<number> {
     const settings = readSettings(names, options);
-    const location = await locateSite(options);
-    const site = await readHosts(location);
-    const { recorded, file, folder } = location;
-    const groups = recorded ? mergeSiteFiles(recorded.config, folder).groups : loadStack(file).hostGroups;
-    const hosts = options.all ? site : selectHosts(site, names, groups);
+    const open = await openSite(options);
+    const site = await readHosts(open);
+    const hosts = options.all ? site : selectHosts(site, names, loadSite(open).hostGroups);
     const progress = options.json ? process.stderr : process.stdout;
     const log = (host: string, line: string): void => void progress.write(`${host}: ${line}\n`);
     const printResult = ({ host, result, reason, at }: HostResult): void =>

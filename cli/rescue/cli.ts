@@ -21,16 +21,16 @@ import { describeBareSite, ProgramSites } from "../../operations/rescue/programS
 import { Progress } from "../../operations/rescue/progress";
 import { checkRestore, planStateRestore, runRestore } from "../../operations/restore/command";
 import { keepForRestore } from "../../operations/restore/keptValues";
-import { readSite, requirementsFor, type RescueSite, requireBackup } from "../../operations/rescue/site";
+import { addMembers, requirementsFor, type RescueSite, requireBackup } from "../../operations/rescue/site";
 import { connectMachines } from "../../operations/rescue/siteStore";
 import { keepMembers } from "../../site/plan/elastic";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
 import { deploy } from "../../stack/deploy/deploy";
-import { planLocation, type RecordedSite, type StackLocation } from "../../stack/location";
+import { ExcerptStack } from "../../stack/excerptStack";
+import { keepDeployed, planLocation, type RecordedSite, requirePlan, type StackLocation } from "../../stack/location";
 import { recoverMembers } from "../../stack/members";
-import { locateDeployed } from "../../stack/placedSite";
-import { PulumiStack } from "../../stack/pulumiStack";
 import { locateSite, readRecordedSites } from "../../stack/recordedSite";
+import { SiteStack } from "../../stack/siteStack";
 import { formatSnapshot } from "./snapshotLine";
 
 const printLine = (text: string): boolean => process.stdout.write(`${text}\n`);
@@ -195,9 +195,8 @@ async function openCall(
     location: StackLocation,
     { options, progress, programSites }: Session,
 ): Promise<Call> {
-    const declared = readSite(location);
-    const writable = new PulumiStack(declared.folder, declared.stack);
-    if (changesStack) writable.narrowTo(location);
+    const declared = addMembers(requirePlan(location));
+    const writable = new SiteStack(location);
     const stack = changesStack && !options.check ? writable : writable.readOnly();
     const plan = needsHosts ? keepMembers(declared.plan, await recoverMembers(declared.plan, stack)) : declared.plan;
     const readAgain = location.recorded && (() => programSites.readAgain(declared));
@@ -222,10 +221,12 @@ async function listSites(
 }
 
 /** None of these verbs waits for the choice between a deployed setting and its new default. */
-function keepSettings(name: RescueCommand, location: StackLocation, session: Session): Promise<StackLocation> {
+async function keepSettings(name: RescueCommand, location: StackLocation, session: Session): Promise<StackLocation> {
     if (name === "restore") return keepForRestore(location, session);
-    const needsState = name === "backup" || "issues" in planLocation(location);
-    return needsState ? locateDeployed(location) : Promise.resolve(location);
+    if (name !== "backup" && "plan" in planLocation(location)) return location;
+    // Whatever needs the state reports why it cannot be read.
+    const state = await new ExcerptStack(location).exportState().catch(() => undefined);
+    return keepDeployed(location, state?.resources ?? []);
 }
 
 async function prepareCall(name: RescueCommand, options: RescueOptions): Promise<Call> {

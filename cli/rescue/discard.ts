@@ -1,6 +1,7 @@
 /** `pulumi-mesos restore discard`. */
-import { connectServers, openSite, type SiteOptions } from "../../operations/observe/connect";
+import { connectServers, openSite } from "../../operations/observe/connect";
 import { discardOrphans } from "../../operations/work/discardOrphans";
+import type { SiteOptions } from "../../stack/recordedSite";
 
 export async function runDiscard(id: string, options: SiteOptions): Promise<void> {
     const site = await openSite(options);

@@ -3,25 +3,34 @@ import { statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { isUsageError, UsageError, UserError } from "../../common/errors";
 import { formatMiB } from "../../common/wording";
-import { loadStack } from "../../site/load";
-import { locateStack } from "../../stack/stackFiles";
-import "../../workloads";
+import { loadSite, type RecordedSite, type StackLocation } from "../../stack/location";
+import { inspectProgram } from "../../stack/program/inspect";
+import { locateSite } from "../../stack/recordedSite";
 import { type TriedTask, tryWork } from "../../workloads/trials";
 import { watchInterruption } from "../interruption";
 import type { RunOptions } from "./verb";
 
 const tell = (line: string): void => void process.stderr.write(`${line}\n`);
 
-function findTarget(name: string, { stack, cwd }: RunOptions): Parameters<typeof tryWork>[0] {
-    const readSite = (folder: string | undefined) => {
-        const location = locateStack({ stack, cwd: folder });
-        return { ...location, stack: loadStack(location.file) };
+/** A program runs under mocks, so a trial has the campaign as it is now, and needs no state. */
+async function listProgramSites(location: StackLocation): Promise<readonly RecordedSite[]> {
+    const { sites, failure } = await inspectProgram(location);
+    if (sites.length === 0 && failure !== undefined)
+        throw new UsageError(`the program fails when it runs without the engine: ${failure}`);
+    return sites;
+}
+
+async function findTarget(name: string, options: RunOptions): Promise<Parameters<typeof tryWork>[0]> {
+    const { stack, cwd } = options;
+    const readSite = async (folder: string | undefined) => {
+        const location = await locateSite({ ...options, cwd: folder }, listProgramSites);
+        return { ...location, stack: loadSite(location) };
     };
-    if (!/\.(?:ya?ml|json)$/i.test(name)) return { name, site: readSite(cwd) };
+    if (!/\.(?:ya?ml|json)$/i.test(name)) return { name, site: await readSite(cwd) };
     const file = resolve(cwd ?? "", name);
     if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) throw new UsageError(`there is no file ${file}`);
     try {
-        return { file, site: readSite(dirname(file)) };
+        return { file, site: await readSite(dirname(file)) };
     } catch (error) {
         // The file needs no stack, unless one is named.
         if (!isUsageError(error) || stack !== undefined) throw error;
@@ -65,7 +74,7 @@ function formatTask({
 export async function tryHere(name: string, options: RunOptions): Promise<number> {
     const { task, input, release, json } = options;
     try {
-        const result = await tryWork(findTarget(name, options), {
+        const result = await tryWork(await findTarget(name, options), {
             task,
             input,
             release,

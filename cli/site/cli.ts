@@ -19,8 +19,9 @@ import type { WorkSummary } from "../../site/plan/workSummary";
 import { describePlan, describeWork } from "../../site/summary";
 import { hidePlaceholders } from "../../site/unknownValues";
 import { findProject, locateStack, planStackFile } from "../../stack/location";
+import type { SiteOptions } from "../../stack/recordedSite";
 import { warnOfUnusedOptions } from "../commandLine";
-import { type Declaration, readProgramSites, type SiteOptions } from "./programSites";
+import { type Declaration, readProgramSites } from "./programSites";
 import "../../workloads";
 
 type SiteVerb = "check" | "plan" | "picture";
@@ -72,7 +73,7 @@ function findRootFolder(file: string): string {
 function readStackFile(file: string): Declaration {
     const root = findRootFolder(file);
     updateRunContext({ projectFolder: root });
-    return { file, root, ...planStackFile(file, undefined, root) };
+    return { file, root, ...planStackFile(file, root) };
 }
 
 /**

@@ -5,12 +5,17 @@ import { type Issue, makeIssue } from "../../common/issue";
 import { findOrigin } from "../../components/site/inspector";
 import type { PlanResult } from "../../site";
 import type { LoadedStack } from "../../site/load";
-import { findProject, locateStack, planLocation, type RecordedSite, type StackLocation } from "../../stack/location";
-import { findOwnProgram, inspectProgram, loadProgramStack } from "../../stack/program/inspect";
+import {
+    findProject,
+    loadProgramStack,
+    locateStack,
+    planLocation,
+    type RecordedSite,
+    type StackLocation,
+} from "../../stack/location";
+import { findOwnProgram, inspectProgram } from "../../stack/program/inspect";
 import { listCheckedWork } from "../../stack/program/ownWork";
-import { declaresSite, locateSite } from "../../stack/recordedSite";
-
-export type SiteOptions = Parameters<typeof locateSite>[0];
+import { declaresSite, locateSite, type SiteOptions } from "../../stack/recordedSite";
 
 export interface Declaration {
     /** As messages name it. */

@@ -24,7 +24,7 @@ export async function logIn(
     { tty, json, ...options }: SshOptions,
 ): Promise<number> {
     if (tty && json) throw new UsageError("--tty excludes --json");
-    const target = await findHost(await openSite({ ...options, isForSsh: true }), name);
+    const target = findHost(await openSite({ ...options, isForSsh: true }), name);
     const { host, connection } = target;
     if (json && command.length === 0) {
         printJson(await describeLogin(target));

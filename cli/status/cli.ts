@@ -2,13 +2,14 @@
 import { renameSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { UsageError } from "../../common/errors";
+import { openSite } from "../../operations/observe/connect";
 import { readCoreHours } from "../../operations/observe/shares/coreHours";
 import type { SiteStatus } from "../../operations/observe/status/model";
 import { hasColors } from "../commandLine";
 import { withProgressLine } from "../progressLine";
 import { createDetailReader } from "./details";
 import { renderPage } from "./page";
-import { followSite, planDeployedSite } from "./reader";
+import { followSite } from "./reader";
 import { parsePort, serveStatus } from "./serve";
 import { formatCoreHours, parsePeriod } from "./shares";
 import { formatTable } from "./table";
@@ -56,14 +57,14 @@ export async function showStatus({
     if (period && (serve || drift || html !== undefined || watch !== undefined))
         throw new UsageError("--usage excludes --serve, --watch, --html and --drift");
     const port = parsePort(portOption);
-    const deployed = await planDeployedSite(options);
+    const deployed = await openSite(options);
     if (period !== undefined) {
         const report = await readCoreHours(deployed.plan, period);
         process.stdout.write(`${json ? JSON.stringify(report, undefined, 2) : formatCoreHours(report)}\n`);
         return 0;
     }
     const { read, connect } = await followSite(deployed, options, drift);
-    const { stack } = deployed.location;
+    const { stack } = deployed;
     const readDetail = createDetailReader(connect);
     if (serve) return serveStatus({ stack, read, readDetail, port, refreshSec: intervalSec ?? 10 });
     for (;;) {

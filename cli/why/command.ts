@@ -18,15 +18,15 @@ import type { WhyOptions } from "./verb";
 export async function showAnswer(query: string, { kind, json, ...options }: WhyOptions): Promise<number> {
     const wantedKind = kind === "agent" ? "host" : kind;
     const site = await openSite(options, query);
-    if (site.plan.openstack !== undefined) Object.assign(process.env, prepareCloudVariables(site.location, "preview"));
+    if (site.plan.openstack !== undefined) Object.assign(process.env, prepareCloudVariables(site, "preview"));
     const servers = await connectServers(site);
     const answer = await withProgressLine(async () => {
         const found = await addRollback(site, servers, await answerQuestion(servers, query, wantedKind, Date.now()));
-        const readState = async () => (await site.state.exportState())?.resources ?? [];
+        const readState = () => Promise.resolve(site.resources);
         const states = await readMachineStates(site.plan, listSuspectHosts(found, servers), readState);
         const readPools = () => readAutoscalerStatus(site.plan, () => Promise.resolve(new Set()));
         const known = await addFormerServices(addMachineStates(found, states), site, servers.access.ssh);
-        return addPoolTroubles(addFieldPlaces(known, site.location), site.plan, readPools);
+        return addPoolTroubles(addFieldPlaces(known, site), site.plan, readPools);
     });
     // If Marathon or Metronome could not be read, the answer says so where it matters.
     const mastersFailure = servers.failures.get("Mesos");

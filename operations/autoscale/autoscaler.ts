@@ -8,10 +8,10 @@ import { type AutoscalerStatus, type PoolStatus, summarizePool } from "../observ
 import { decide, describeResize, type PoolTimers } from "./decide";
 import { type RecordedState, type ResizeEngine, RunKilled, StackLocked, UpdateFailed } from "./engine";
 import { type Journal, type PoolChange, recordCores, sumCoreDays } from "./journal";
-import { type ConnectedSite, listFree, listSlots } from "./observe";
+import { type connectToSite, listFree, listSlots } from "./observe";
 
 export interface AutoscalerParts {
-    readonly connect: () => Promise<ConnectedSite>;
+    readonly connect: () => ReturnType<typeof connectToSite>;
     readonly readCloud: (
         plan: SitePlan,
         pool: ElasticPool,
@@ -29,7 +29,7 @@ export interface AutoscalerParts {
 }
 
 /** What changes rarely and is slow to read. */
-interface Snapshot extends ConnectedSite {
+interface Snapshot extends Awaited<ReturnType<typeof connectToSite>> {
     readonly atMs: number;
     readonly state: RecordedState;
     readonly pools: readonly { readonly pool: ElasticPool; readonly cloud: PoolCloud }[];

@@ -3,7 +3,6 @@ import type { Resources } from "../../clients/marathon/definitions/demand";
 import { HttpMesosClient } from "../../clients/mesos/client";
 import type { AgentState, MesosState } from "../../clients/mesos/state";
 import { volumesIn } from "../../clients/mesos/volumes";
-import { openSsh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
 import { asObject, objectsIn } from "../../common/json";
 import { applyGpuPolicy, findWaitingInstances, findWaitingRuns, type Waiting } from "../../programs/sharing/waiting";
@@ -11,21 +10,18 @@ import type { PoolCloud } from "../../provider/functions/poolCloud";
 import type { PoolPlan, SitePlan } from "../../site";
 import type { Room } from "../../site/deployed/roomForApps";
 import { agentCapacities } from "../../site/plan/capacities";
-import { withAuthorities } from "../../site/plan/certificates";
 import { findRecordedHosts } from "../../site/plan/elastic";
 import { routeTo } from "../../site/plan/routes";
 import { findGpuPolicy } from "../../site/plan/gpuPolicy";
-import { schedulerRole, schedulerServer } from "../../site/plan/schedulers";
+import { schedulerRole } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
 import { serviceKinds } from "../../site/serviceKinds";
 import type { DeclaredFramework } from "../../site/workloads/needs";
 import { listNeeds, listParts } from "../../site/workloads/workload";
-import { connectMachines } from "../../stack/connections";
-import { requirePlan, type StackLocation } from "../../stack/location";
-import { locateDeployed, readPlacedSite } from "../../stack/placedSite";
-import { PulumiStack } from "../../stack/pulumiStack";
+import type { StackLocation } from "../../stack/location";
+import { connectServers, openSite } from "../observe/connect";
 import { readLeaderStatus } from "../observe/shares/frameworks";
-import { SiteServers } from "../observe/servers";
+import type { SiteServers } from "../observe/servers";
 import { readTaskQueue } from "../observe/shares/taskQueues";
 import type { Slot } from "./decide";
 import { limitToRoleQuotas } from "./demand";
@@ -186,27 +182,12 @@ export class SiteObserver {
     }
 }
 
-/** The declaration in the checkout, and the connections to its servers. */
-export interface ConnectedSite {
-    readonly site: SiteConfig;
-    /** With all declared hosts. */
-    readonly plan: SitePlan;
-    readonly observer: Pick<SiteObserver, "observe" | "closeAgents" | "reopenAgents">;
-}
-
-export async function connectToSite(location: StackLocation): Promise<ConnectedSite> {
-    const stack = new PulumiStack(location.folder, location.stack);
-    const { plan: declared, site } = await readPlacedSite(requirePlan(await locateDeployed(location)), location);
-    const authorities = declared.certificates && (await stack.readOutputs()).authorities;
-    const plan = await connectMachines(
-        authorities === undefined ? declared : withAuthorities(declared, authorities),
-        stack,
-    );
-    const marathon = site.marathon && schedulerServer("marathon", site, plan);
-    const metronome = site.metronome && schedulerServer("metronome", site, plan);
-    const logins = [marathon, metronome].flatMap((server) => server?.passwordSecret ?? []);
-    const passwords = await stack.readSecrets([plan.operator.secret, ...logins]);
-    const operator = { principal: plan.operator.principal, secret: passwords.get(plan.operator.secret) ?? "" };
-    const access = { plan, site, work: undefined, operator, passwords, ssh: openSsh };
-    return { site, plan, observer: new SiteObserver(new SiteServers(access, { marathon, metronome })) };
+/** The declaration in the checkout, with all declared hosts, and the connections to its servers. */
+export async function connectToSite({ stack, folder }: StackLocation) {
+    const open = await openSite({ stack, cwd: folder });
+    // A query would go on without the passwords.
+    await open.state.readRecord();
+    const servers = await connectServers({ ...open, plan: open.declared });
+    const observer: Pick<SiteObserver, "observe" | "closeAgents" | "reopenAgents"> = new SiteObserver(servers);
+    return { site: open.site, plan: servers.access.plan, observer };
 }

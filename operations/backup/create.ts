@@ -5,7 +5,7 @@ import { encryptFor } from "../../clients/age";
 import type { BackupStore } from "../../clients/backups/backupStore";
 import { manifestName } from "../../clients/backups/location";
 import { hasOwnKey } from "../../clients/pulumiProject";
-import type { RecordedResource } from "../../clients/pulumiState";
+import { parseExport, type RecordedResource } from "../../clients/pulumiState";
 import { openSsh } from "../../clients/ssh/ssh";
 import { formatCommand } from "../../common/commandText";
 import { firstLine, UserError } from "../../common/errors";
@@ -166,13 +166,19 @@ async function recordBackup({ site, progress }: RescueContext, folder: string, m
     }
 }
 
+/** A backup has the resources of all sites in the stack. */
+async function exportWhole({ stack }: RescueContext): Promise<StackState | undefined> {
+    const state = await stack.exportState();
+    return state && { ...state, resources: parseExport(state.text) };
+}
+
 /** Reports what {@link createBackup} would do. Fails if the store, the state, the recipients or a leader would make it fail. */
 export async function checkBackup(context: RescueContext, store: BackupStore): Promise<void> {
     const { site, progress } = context;
     const { recipients, keep, programs } = requireBackup(site);
     const { cluster } = site.plan;
     await checkStore(context, store, true);
-    const state = await context.stack.exportState();
+    const state = await exportWhole(context);
     progress.log(`pulumi: would export ${describePart(await backUpState(context, recipients, { state }))}`);
     for (const part of listHostParts(site))
         progress.log(`${part}: would copy from ${(await findSource(part, site, state)).host}`);
@@ -192,7 +198,7 @@ export async function createBackup(context: RescueContext, store: BackupStore): 
     await checkStore(context, store, false);
     const time = new Date();
     // First, because it is quick and fails without a state or without age.
-    const current = await context.stack.exportState();
+    const current = await exportWhole(context);
     const state = await progress.runStep(
         "pulumi: exported",
         () => backUpState(context, recipients, { state: current }),

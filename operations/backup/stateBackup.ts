@@ -7,19 +7,19 @@ import type { RecordedResource } from "../../clients/pulumiState";
 import { firstLine, UserError } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
 import { asObject } from "../../common/json";
-import { loadStack } from "../../site/load";
 import { keepMembers } from "../../site/plan/elastic";
 import type { Deployed } from "../../stack/deploy/deploy";
-import type { StackLocation } from "../../stack/location";
+import { loadSite, requirePlan, type StackLocation } from "../../stack/location";
 import { recoverMembers } from "../../stack/members";
 import { PulumiStack } from "../../stack/pulumiStack";
-import { readRecordedSites } from "../../stack/recordedSite";
+import { listSites } from "../../stack/recordedSite";
+import { SiteStack } from "../../stack/siteStack";
 import { backUpState, identifyState, storeParts } from "./create";
 import { keepPrograms, removeUnusedPrograms } from "./keepPrograms";
 import { backupName, findLatest, type KeptProgram, parseBackupName, parseManifest, sha256 } from "../rescue/manifest";
 import { isCopyOf, surveyPrograms } from "../rescue/programs/hosts";
 import { Progress } from "../rescue/progress";
-import { readSite, requireBackup, type RescueContext, type RescueSite } from "../rescue/site";
+import { addMembers, requireBackup, type RescueContext, type RescueSite } from "../rescue/site";
 import { connectMachines, openSiteStore } from "../rescue/siteStore";
 
 /** A store that is down must not hold a deployment up for long. */
@@ -45,17 +45,13 @@ export function listStores({ site: { backup, rehearsal } }: RescueSite, isPipeli
     return isPipeline ? shared : [to, ...shared];
 }
 
-async function listSites({ stack, folder, file }: StackLocation): Promise<RescueSite[]> {
-    const location = { stack, folder, file };
-    const recorded = (await readRecordedSites(location)).filter(({ config }) => "backup" in asObject(config));
+async function listSavedSites(location: StackLocation): Promise<RescueSite[]> {
+    const { file } = location;
     // Large stack files take a while to load.
-    const isInFile =
-        existsSync(file) &&
-        readFileSync(file, "utf8").includes("backup") &&
-        "backup" in asObject(loadStack(file).config);
-    return [...(isInFile ? [location] : []), ...recorded.map((site) => ({ ...location, recorded: site }))].map((site) =>
-        readSite(site),
-    );
+    const mayBeInFile = existsSync(file) && readFileSync(file, "utf8").includes("backup");
+    return (await listSites(location, mayBeInFile))
+        .filter((site) => "backup" in asObject(loadSite(site).config))
+        .map((site) => addMembers(requirePlan(site)));
 }
 
 /** Each day is thinned out on its own, so many deployments push out no backup of an earlier day. @param days that have a backup */
@@ -108,7 +104,7 @@ async function renewPrograms(
 async function backUpTo(location: string, site: RescueSite, { stack, state, hasSucceeded }: Deployed): Promise<void> {
     const { recipients, keep, to, programs: keepsPrograms } = requireBackup(site);
     const { cluster } = site.plan;
-    const context = { site, stack, progress: new Progress() };
+    const context = { site, stack: new SiteStack(site, stack.start), progress: new Progress() };
     const store = await openSiteStore(context, location, STORE_SEC);
     const newest = await readNewest(store, cluster);
     const { digest, origin } = identifyState(state.resources);
@@ -144,7 +140,7 @@ async function backUpTo(location: string, site: RescueSite, { stack, state, hasS
 
 /** Backs up the state for each site that declares `backup`, unless the store has it already. */
 export async function backUpDeployed(deployed: Deployed, isPipeline = false): Promise<void> {
-    const sites = await listSites(deployed.location).catch((error: unknown) => {
+    const sites = await listSavedSites(deployed.location).catch((error: unknown) => {
         // The run has reported the same faults, and changed nothing.
         if (deployed.hasSucceeded) throw error;
         return [];
@@ -165,13 +161,13 @@ export async function findStateBackupFaults(location: StackLocation): Promise<st
     const stack = new PulumiStack(location.folder, location.stack).readOnly();
     const faults: string[] = [];
     try {
-        const sites = await listSites(location);
+        const sites = await listSavedSites(location);
         const state = sites.length === 0 ? undefined : await stack.exportState();
         if (state === undefined) return [];
         for (const site of sites)
             for (const store of listStores(site, true)) {
                 const newest = await readNewest(
-                    await openSiteStore({ site, stack }, store, STORE_SEC),
+                    await openSiteStore({ site, stack: new SiteStack(site).readOnly() }, store, STORE_SEC),
                     site.plan.cluster,
                 );
                 if (newest === undefined) faults.push(`${store} has none`);

@@ -5,12 +5,12 @@ import type { Ssh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
 import { planSite } from "../../site";
 import type { SitePlan } from "../../site/plan/types";
-import type { StackLocation } from "../../stack/location";
-import { PulumiStack } from "../../stack/pulumiStack";
+import type { StackLocation, ValidSite } from "../../stack/location";
+import { SiteStack } from "../../stack/siteStack";
 import { type BackupRecord, readHostRecords, readStoreRecords } from "./records";
 import { type DataAge, readDataAges } from "./dataBackups";
 import { hostParts, type Part } from "../rescue/manifest";
-import { findMembers, type RescueSite } from "../rescue/site";
+import { addMembers, type RescueSite } from "../rescue/site";
 import { connectMachines, openSiteStore } from "../rescue/siteStore";
 import { isModifiedAfter, listStores } from "./stateBackup";
 
@@ -82,17 +82,14 @@ export type BackupReader = (now: Date) => Promise<BackupStatus[]>;
  * @param readDeployed the site's resources, to compare the backup of the state with. @default - it is not compared
  */
 export function createBackupReader(
-    declared: Omit<RescueSite, "members">,
+    declared: ValidSite,
     ssh: Ssh,
     readDeployed?: () => Promise<readonly RecordedResource[]>,
 ): BackupReader {
-    const { site, plan, folder, stack } = declared;
+    const { site, plan } = declared;
     const { backup } = site;
     if (backup === undefined || site.rehearsal !== undefined) return () => Promise.resolve([]);
-    const context = {
-        site: { ...declared, members: findMembers(site, plan) },
-        stack: new PulumiStack(folder, stack).readOnly(),
-    };
+    const context = { site: addMembers(declared), stack: new SiteStack(declared).readOnly() };
     let connected: RescueSite | undefined;
     const stores = new Map<string, BackupStore>();
     const readStore = async (location = backup.to): Promise<BackupRecord[]> => {

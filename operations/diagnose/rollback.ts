@@ -48,8 +48,7 @@ export async function addRollback(site: OpenSite, servers: SiteServers, answer: 
     const stale = answer.reasons.find(({ code }) => code === "definition");
     if (stale === undefined || (answer.kind !== "app" && answer.kind !== "pod")) return answer;
     const { name } = answer;
-    const state = await site.state.exportState().catch(() => undefined);
-    const rollback = listRollbacks(state?.resources ?? []).get(name);
+    const rollback = listRollbacks(site.resources).get(name);
     if (rollback === undefined || !(await isStillDeclared(servers, name, rollback).catch(() => false))) return answer;
     const lines = await quoteFailedTask(site, servers, name, rollback);
     const quote = lines.length === 0 ? "" : " The last lines of its failed task:";

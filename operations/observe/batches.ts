@@ -7,6 +7,7 @@ import { routeToMembers } from "../../site/plan/routes";
 import { listServices } from "../../site/plan/services";
 import type { ReportedWork } from "../../site/workloads/work";
 import { listReportedWork } from "../../site/workloads/workload";
+import type { ValidSite } from "../../stack/location";
 import { readPageAuthorities } from "../../stack/stackSecrets";
 import type { OpenSite } from "./connect";
 import { unknownTarget } from "./findTarget";
@@ -16,12 +17,10 @@ export interface Batch extends Pick<ReportedWork, "kind" | "name" | "url" | "des
     readonly client: BatchClient;
 }
 
-type PlannedSite = Pick<OpenSite, "site" | "plan">;
-
-const listBatches = ({ site, plan }: PlannedSite): ReportedWork[] =>
+const listBatches = ({ site, plan }: ValidSite): ReportedWork[] =>
     listReportedWork(site, plan).filter(({ tokenSecret }) => tokenSecret !== undefined);
 
-export const matchBatches = (site: PlannedSite, query: string): ReportedWork[] =>
+export const matchBatches = (site: ValidSite, query: string): ReportedWork[] =>
     listBatches(site).filter((work) => work.name === query || fullNameOf(work) === query);
 
 /**
@@ -40,7 +39,7 @@ export async function requireBatch(site: OpenSite, query: string, run?: string):
     const token = await site.state.readSecret(tokenSecret);
     if (token === undefined) throw new UserError(`${title} has no token yet\n  fix: run \`pulumi-mesos up\``);
     const route = routeToMembers(listServices(site.plan).filter((spec) => spec.host === host));
-    const ca = await readPageAuthorities(site.location, site.plan, site.state);
+    const ca = await readPageAuthorities(site.plan, site.state);
     return {
         ...work,
         url: toUserUrl(url, site.plan.pages?.userUrls),

@@ -1,86 +1,93 @@
 /** How a verb gets from its options to a running site: its plan, SSH to its hosts, and clients of its servers. */
+import type { RecordedResource } from "../../clients/pulumiState";
 import type { Connection } from "../../clients/ssh/connection";
 import { openSsh } from "../../clients/ssh/ssh";
-import { firstLine } from "../../common/errors";
+import { firstLine, UserError } from "../../common/errors";
 import { keepMembers } from "../../site/plan/elastic";
 import { expandHosts } from "../../site/plan/hosts";
 import { schedulerServer } from "../../site/plan/schedulers";
 import { listServices } from "../../site/plan/services";
-import type { ServerPlan, SitePlan } from "../../site/plan/types";
-import type { SiteConfig } from "../../site/schema";
+import type { SitePlan } from "../../site/plan/types";
 import { hasPlaceholder } from "../../site/unknownValues";
+import { listReportedWork } from "../../site/workloads/workload";
 import { completeConnections, connectMachines } from "../../stack/connections";
 import { planDeclaredWork } from "../../stack/declaredWork";
 import { ExcerptStack } from "../../stack/excerptStack";
 import type { HeadStart } from "../../stack/headStart";
-import { planLocation, requireOutline, requirePlan, type StackLocation } from "../../stack/location";
-import { readMembers } from "../../stack/members";
-import { completeAddresses, locateDeployed } from "../../stack/placedSite";
-import type { PulumiStack } from "../../stack/pulumiStack";
-import { locateSite, readRecordedSites } from "../../stack/recordedSite";
-import { listReportedWork } from "../../site/workloads/workload";
+import { keepDeployed, planLocation, requirePlan, type ValidSite } from "../../stack/location";
+import { listMembers } from "../../stack/members";
+import { locateSite, readRecordedSites, type SiteOptions } from "../../stack/recordedSite";
 import { readStackSecrets } from "../../stack/stackSecrets";
 import { findTarget, mayMeanHost, unknownTarget } from "./findTarget";
 import { SiteServers } from "./servers";
-
-export type SiteOptions = Parameters<typeof locateSite>[0] & HeadStart;
 
 export interface SiteHost {
     readonly host: string;
     readonly connection: Connection;
 }
 
-export interface OpenSite {
-    readonly location: StackLocation;
-    readonly state: ExcerptStack;
-    readonly site: SiteConfig;
+/** A site as it is deployed. Its `plan` has the hosts that exist now. */
+export interface OpenSite extends ValidSite {
     /** With every host that an elastic pool may have. */
     readonly declared: SitePlan;
-    /** With the hosts that exist now. */
-    readonly plan: SitePlan;
-    /** The hosts that exist now, also those without a service, ready for SSH. Reads the state if some are virtual machines. */
-    readonly listHosts: () => Promise<SiteHost[]>;
+    /** The site's part of the state when it was opened; none if that cannot be read. Secrets may be encrypted. */
+    readonly resources: readonly RecordedResource[];
+    readonly state: ExcerptStack;
 }
 
-/** Like {@link locateSite}, with the state of the head start. */
-export const locateQueriedSite = (options: SiteOptions): Promise<StackLocation> =>
-    locateSite(options, (location) =>
-        readRecordedSites(location, options.exported && ExcerptStack.open(location, options)),
-    );
+export interface OpenOptions extends SiteOptions, HeadStart {
+    /** No server is asked, so only virtual machines need the state. @default false */
+    readonly isForSsh?: boolean;
+}
 
 /**
- * Finds and plans the site. It needs none of the stack's secrets, unless a program declares the site.
+ * Finds and plans the site, in whatever form it is declared. It needs the stack's key only if a program declares the site.
  *
- * @param options `isForSsh`: no server is asked, so the settings in the state do not matter
  * @param query the name that a query is about, or ""; the plan is then an outline. @default - the whole site is checked and planned
  * @throws {UsageError} when there is no such project, stack or site
  */
-export async function openSite(options: SiteOptions & { readonly isForSsh?: true }, query?: string): Promise<OpenSite> {
-    const located = await locateQueriedSite(options);
-    const state = ExcerptStack.open(located, options);
-    const location =
-        options.isForSsh && "plan" in planLocation(located) ? located : await locateDeployed(located, state);
-    const planned = query === undefined ? requirePlan(location) : requireOutline(location, mayMeanHost(query));
-    const { plan: declared, site } = await completeAddresses(planned, location, state);
-    const present = keepMembers(declared, await readMembers(declared, state));
-    const listHosts = async (): Promise<SiteHost[]> => {
-        const absent = new Set(listServices(declared).map(({ host }) => host));
-        for (const { host } of listServices(present)) absent.delete(host);
-        const hosts = [...expandHosts(site).hosts.values()]
-            .filter(({ name, address }) => !absent.has(name) && !hasPlaceholder(address))
-            .map(({ name, connection }) => ({ host: name, connection }));
-        if (present.instances.length === 0) return hosts;
-        return completeConnections(hosts, (await state.exportState())?.resources ?? []);
-    };
-    return { location, state, site, declared, plan: await connectMachines(present, state), listHosts };
+export async function openSite(options: OpenOptions, query?: string): Promise<OpenSite> {
+    let headStart: HeadStart = options;
+    const location = await locateSite(options, (files) => {
+        const whole = new ExcerptStack(files, options);
+        headStart = whole;
+        return readRecordedSites(files, whole);
+    });
+    const state = new ExcerptStack(location, headStart);
+    const alone = options.isForSsh ? planLocation(location) : undefined;
+    if (alone !== undefined && "plan" in alone && alone.plan.openstack === undefined)
+        return { ...location, ...alone, declared: alone.plan, resources: [], state };
+
+    const exported = state.exportState();
+    // Most of a site of registered hosts is right without the state. Whatever needs more reports why it cannot be read.
+    const resources = (await exported.catch(() => undefined))?.resources ?? [];
+    const isWanted = query === undefined ? undefined : mayMeanHost(query);
+    const valid = requirePlan(keepDeployed(location, resources), { resources, isWanted });
+    if (valid.plan.openstack !== undefined) await exported;
+    if (valid.plan.masters.endpoints.every(({ address }) => hasPlaceholder(address)))
+        throw new UserError(
+            `the addresses of the masters are unknown: the stack ${location.stack} has no state with their ports\n  fix: run pulumi-mesos up first; if the site already runs, check the backend, or see docs/runbooks/rescue.md`,
+        );
+    const declared = connectMachines(valid.plan, resources);
+    return { ...valid, declared, plan: keepMembers(declared, listMembers(declared, resources)), resources, state };
+}
+
+/** The hosts that exist now, also those without a service, ready for SSH. */
+function listHosts({ site, declared, plan, resources }: OpenSite): SiteHost[] {
+    const absent = new Set(listServices(declared).map(({ host }) => host));
+    for (const { host } of listServices(plan)) absent.delete(host);
+    const hosts = [...expandHosts(site).hosts.values()]
+        .filter(({ name, address }) => !absent.has(name) && !hasPlaceholder(address))
+        .map(({ name, connection }) => ({ host: name, connection }));
+    return plan.instances.length === 0 ? hosts : completeConnections(hosts, resources);
 }
 
 /**
  * @param query a host's name or address, or a part that only one name has
  * @throws {UsageError} when no host, or more than one, has it
  */
-export async function findHost({ listHosts }: OpenSite, query: string): Promise<SiteHost> {
-    const targets = (await listHosts()).map((one) => ({
+export function findHost(open: OpenSite, query: string): SiteHost {
+    const targets = listHosts(open).map((one) => ({
         ...one,
         kind: "host",
         name: one.host,
@@ -91,35 +98,46 @@ export async function findHost({ listHosts }: OpenSite, query: string): Promise<
     return { host: found.host, connection: found.connection };
 }
 
-/** Passwords of Marathon's and Metronome's APIs, by the names of their secrets. Without them, these servers refuse to answer. */
-export async function readPasswords(
-    { recorded }: StackLocation,
-    servers: readonly (ServerPlan | undefined)[],
-    state: PulumiStack,
-    tokens: readonly string[] = [],
+/** The passwords of Marathon and Metronome, and the tokens of campaigns, by name. Without them, these servers refuse to answer. */
+async function readPasswords(
+    { site, plan, state }: OpenSite,
+    logins: readonly string[],
+    recorded: ReadonlyMap<string, string>,
 ): Promise<ReadonlyMap<string, string>> {
-    const names = [...servers.flatMap((server) => server?.passwordSecret ?? []), ...tokens];
-    if (names.length === 0) return new Map();
-    if (recorded !== undefined) return new Map(Object.entries(recorded.secrets));
+    const isMissing = (name: string): boolean => !recorded.has(name);
+    const tokens = listReportedWork(site, plan).flatMap(({ tokenSecret }) => tokenSecret ?? []);
+    if (![...logins, ...tokens].some(isMissing)) return recorded;
     try {
-        return await state.readSecrets(names);
+        // A campaign that is not deployed has no token, so the configuration is not searched for it.
+        const generated = await state.readGenerated(tokens);
+        return new Map([...generated, ...(await state.readSecrets(logins.filter(isMissing))), ...recorded]);
     } catch (error) {
         process.stderr.write(`continuing without the passwords of the servers: ${firstLine(error)}\n`);
-        return new Map();
+        return recorded;
     }
 }
 
 /** Clients of the masters, the agents, Marathon and Metronome, with their routes, certificates and logins. */
-export async function connectServers({ location, state, site, declared, ...open }: OpenSite): Promise<SiteServers> {
+export async function connectServers(open: OpenSite): Promise<SiteServers> {
+    const { site, state } = open;
     // First, because the engine may still be decrypting.
-    const work = planDeclaredWork(location, site, declared);
-    const { plan, operator, agentsShareLogin, authorities } = await readStackSecrets(location, open.plan, state);
+    const work = planDeclaredWork(open, site, open.declared);
+    const { plan, operator, agentsShareLogin, authorities, ...record } = await readStackSecrets(open.plan, state);
     const marathon = site.marathon && schedulerServer("marathon", site, plan);
     const metronome = site.metronome && schedulerServer("metronome", site, plan);
-    // A private campaign shows the output of its failed tasks only with its token.
-    const tokens = listReportedWork(site, plan).flatMap(({ tokenSecret }) => tokenSecret ?? []);
-    const passwords = await readPasswords(location, [marathon, metronome], state, tokens);
+    const logins = [marathon, metronome].flatMap((server) => server?.passwordSecret ?? []);
+    const passwords = await readPasswords(open, logins, new Map(Object.entries(record.passwords ?? {})));
     const pageAuthorities = plan.pages && authorities;
-    const access = { plan, site, work, operator, agentsShareLogin, passwords, pageAuthorities, ssh: openSsh };
+    const access = {
+        plan,
+        site,
+        work,
+        operator,
+        agentsShareLogin,
+        passwords,
+        authorities,
+        pageAuthorities,
+        ssh: openSsh,
+    };
     return new SiteServers(access, { marathon, metronome });
 }

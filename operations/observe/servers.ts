@@ -30,6 +30,8 @@ export interface SiteAccess {
     readonly agentsShareLogin?: boolean | undefined;
     /** Passwords of Marathon's and Metronome's APIs by the names of their secrets. */
     readonly passwords: ReadonlyMap<string, string>;
+    /** Certificates of the site's own authority, PEM. @default - it has none */
+    readonly authorities?: string | undefined;
     /** With these certificates, tokens go to the site's pages by HTTPS. @default - by HTTP */
     readonly pageAuthorities?: string | undefined;
     readonly ssh: Ssh;
@@ -86,6 +88,11 @@ export class SiteServers {
     /** For a verb that follows a change: its clients outlast the election of a new leader. */
     public withPatience(): SiteServers {
         return new SiteServers(this.access, this.servers, { ...defaultTimeouts, answerMs: 30_000, failoverMs: 90_000 });
+    }
+
+    /** For a verb that reads again and again: without the failures so far, and with the work as it is declared now. */
+    public renew(work: WorkPlan | undefined, timeouts: typeof defaultTimeouts): SiteServers {
+        return new SiteServers({ ...this.access, work }, this.servers, timeouts);
     }
 
     public connectAgent(agent: AgentAddress): AgentClient {

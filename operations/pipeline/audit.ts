@@ -1,10 +1,9 @@
 /** `pulumi-mesos ci audit`: what goes wrong with time, while nobody changes the repository. */
-import { existsSync } from "node:fs";
 import { formatNames } from "../../common/wording";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
 import { locateStack, planLocation, type StackLocation } from "../../stack/location";
 import { listConsents } from "../../stack/preview/steps";
-import { readRecordedSites } from "../../stack/recordedSite";
+import { listSites } from "../../stack/recordedSite";
 import { formatMarkdown } from "../report/markdownText";
 import { heading, listItem, paragraph } from "../report/pageBlocks";
 import { findFailures } from "../report/policy";
@@ -15,8 +14,7 @@ import { isRenewal, renewCertificates } from "./renew";
 
 /** Certificates that the declaration brings along, which `up` cannot renew. */
 async function findGivenExpiries(location: StackLocation): Promise<string[]> {
-    const ofProgram = (await readRecordedSites(location)).map((recorded) => ({ ...location, recorded }));
-    return [...(existsSync(location.file) ? [location] : []), ...ofProgram]
+    return (await listSites(location))
         .map((site) => planLocation(site))
         .flatMap((result) => ("plan" in result ? result.plan.warnings : result.issues))
         .filter(({ code }) => code.startsWith("TLS_EXPIRE"))

@@ -1,9 +1,9 @@
 /** Completes a preview with what the engine does not know: backups and elastic pools. */
 import { openSsh } from "../../clients/ssh/ssh";
 import { mergeSiteFiles } from "../../site/siteSources";
-import type { StackLocation } from "../../stack/location";
+import { loadSite, type StackLocation } from "../../stack/location";
 import type { Preview } from "../../stack/preview/steps";
-import { readRecordedSites } from "../../stack/recordedSite";
+import { listSites } from "../../stack/recordedSite";
 import { backupProblems, type Backups, readDeclaredBackups } from "../backup/status";
 import { readElasticPools } from "./elasticPools";
 import { createReport, type Report } from "./report";
@@ -18,13 +18,8 @@ interface LiveStack {
 async function readStackBackups(site: unknown, { location, canConnect }: LiveStack): Promise<Backups> {
     if (site !== undefined) return readDeclaredBackups(site, location, canConnect, openSsh);
     const all = await Promise.all(
-        (await readRecordedSites(location)).map((recorded) =>
-            readDeclaredBackups(
-                mergeSiteFiles(recorded.config, location.folder).config,
-                { ...location, recorded },
-                canConnect,
-                openSsh,
-            ),
+        (await listSites(location, false)).map((one) =>
+            readDeclaredBackups(loadSite(one).config, one, canConnect, openSsh),
         ),
     );
     const declared = all.filter(({ maxHours }) => maxHours !== undefined);

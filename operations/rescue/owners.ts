@@ -14,7 +14,7 @@ import { routeToMembers } from "../../site/plan/routes";
 import type { LoginPlan } from "../../site/plan/types";
 import { frameworkStates } from "../../site/plan/zookeeperRoot";
 import { listSchedulerPlans } from "../../site/workloads/workload";
-import type { PulumiStack } from "../../stack/pulumiStack";
+import type { SiteStack } from "../../stack/siteStack";
 import { setAdministrator } from "./hosts";
 import type { RescueSite } from "./site";
 
@@ -63,7 +63,7 @@ export const ensembleOf = ({ plan, members }: RescueSite) => ({
  */
 export async function reclaimPaths(
     site: RescueSite,
-    stack: Pick<PulumiStack, "readSecrets">,
+    stack: Pick<SiteStack, "readSecrets">,
     client: Pick<ZooKeeperClient & RootClient, "isSoleOwner" | "claimRoot"> = realClient,
 ): Promise<string[]> {
     const { servers, route } = ensembleOf(site);

@@ -5,12 +5,12 @@
 import type { RecordedResource } from "../../clients/pulumiState";
 import { firstLine, UserError } from "../../common/errors";
 import { hasSecure } from "../../site/load";
-import type { RecordedSite, StackLocation } from "../../stack/location";
+import { type RecordedSite, requirePlan, type StackLocation } from "../../stack/location";
 import { findOwnProgram, inspectProgram, listSettings } from "../../stack/program/inspect";
-import { PulumiStack } from "../../stack/pulumiStack";
 import { listRecordedSites } from "../../stack/recordedSite";
+import { SiteStack } from "../../stack/siteStack";
 import { formatSettingPath, type RevealedStack } from "../../stack/stackKey";
-import { readSite, type RescueSite } from "./site";
+import { addMembers, type RescueSite } from "./site";
 
 /** What a backup has in place of a lost stack. */
 export interface SavedStack {
@@ -26,7 +26,7 @@ export class ProgramSites {
 
     private async readSecrets(
         location: StackLocation,
-        stack: PulumiStack,
+        stack: SiteStack,
         saved?: SavedStack,
     ): Promise<Map<string, string>> {
         const secrets = new Map<string, string>();
@@ -44,9 +44,8 @@ export class ProgramSites {
     /** @throws {UserError} if the program fails, and no state has its sites */
     public async list(location: StackLocation, saved?: SavedStack): Promise<readonly RecordedSite[]> {
         if (findOwnProgram(location.folder) === undefined) return [];
-        const stack = new PulumiStack(location.folder, location.stack).readOnly();
-        const state =
-            saved?.resources ?? ((await stack.exportState()) === undefined ? [] : await stack.revealResources());
+        const stack = new SiteStack({ ...location, recorded: undefined }).readOnly();
+        const state = saved?.resources ?? ((await stack.exportState()) === undefined ? [] : await stack.revealAll());
         const { sites, failure } = await inspectProgram(location, {
             state,
             secrets: await this.readSecrets(location, stack, saved),
@@ -67,7 +66,7 @@ export class ProgramSites {
         const recorded = (await this.list(site, saved)).find(({ name }) => name === site.recorded?.name);
         if (recorded === undefined)
             throw new UserError(`the program no longer declares the cluster ${site.plan.cluster}`);
-        return readSite({ ...site, recorded });
+        return addMembers(requirePlan({ ...site, recorded }));
     }
 }
 
@@ -79,5 +78,5 @@ export function describeBareSite(cluster: string): RecordedSite {
         zookeeper: { existing: { servers: ["none.invalid:2181"], authenticated: false } },
         masters: { existing: { addresses: { none: "none.invalid" } } },
     };
-    return { cluster, config, secrets: {}, authorities: "", workIds: [], resources: [] };
+    return { cluster, config, secrets: {}, resources: [] };
 }

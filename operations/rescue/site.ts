@@ -1,19 +1,25 @@
-/** The site of a stack file, and the hosts that hold the data of each part. */
+/** A site, and the hosts that hold the data of each part. */
+import { isDeepStrictEqual } from "node:util";
 import { parseExport, type RecordedResource } from "../../clients/pulumiState";
 import type { Connection } from "../../clients/ssh/connection";
 import { UserError } from "../../common/errors";
-import { formatIssues, type SitePlan } from "../../site";
+import { placeSite, type SitePlan } from "../../site";
+import { Choices } from "../../site/deployed/choices";
+import { choosePorts } from "../../site/deployed/chosenPorts";
+import { readPlace } from "../../site/deployed/place";
 import { selectSiteResources } from "../../site/deployed/record";
 import { type BackupPartSettings, registryBackupSettings, zookeeperBackupSettings } from "../../site/plan/backup";
+import { keepMembers } from "../../site/plan/elastic";
 import { expandHosts, resolveHosts } from "../../site/plan/hosts";
+import { makePlan } from "../../site/plan/site";
 import { frameworkStates } from "../../site/plan/zookeeperRoot";
 import type { SiteConfig } from "../../site/schema";
 import { hasPlaceholder } from "../../site/unknownValues";
 import { listSchedulerPlans } from "../../site/workloads/workload";
 import { completeConnections } from "../../stack/connections";
-import { planLocation, type StackLocation } from "../../stack/location";
-import { withPlace } from "../../stack/placedSite";
-import type { PulumiStack, StateResource } from "../../stack/pulumiStack";
+import type { ValidSite } from "../../stack/location";
+import type { StateResource } from "../../stack/pulumiStack";
+import type { SiteStack } from "../../stack/siteStack";
 import type { HostPart, Requirements } from "./manifest";
 import type { Progress } from "./progress";
 
@@ -25,16 +31,14 @@ export interface Member {
     readonly settings: BackupPartSettings;
 }
 
-export interface RescueSite extends StackLocation {
-    readonly site: SiteConfig;
-    readonly plan: SitePlan;
+export interface RescueSite extends ValidSite {
     readonly members: Readonly<Record<HostPart, readonly Member[]>>;
 }
 
 /** What the steps of a rescue work with. */
 export interface RescueContext {
     readonly site: RescueSite;
-    readonly stack: PulumiStack;
+    readonly stack: SiteStack;
     readonly progress: Progress;
     /** Reads a program's site again, after its machines have changed. @default - the stack file declares it */
     readonly readAgain?: () => Promise<RescueSite>;
@@ -62,16 +66,10 @@ export function findMembers(site: SiteConfig, plan: SitePlan): RescueSite["membe
     };
 }
 
-/** @throws {UserError} with all faults of the stack file */
-export function readSite(location: StackLocation): RescueSite {
-    const result = planLocation(location);
-    if ("issues" in result)
-        throw new UserError(
-            `${location.recorded ? "the program's site" : "the stack file"} is invalid; nothing was changed\n${formatIssues(result.issues)}`,
-        );
-    const { site, plan } = result;
-    return { ...location, site, plan, members: findMembers(site, plan) };
-}
+export const addMembers = (valid: ValidSite): RescueSite => ({
+    ...valid,
+    members: findMembers(valid.site, valid.plan),
+});
 
 const START_BACKUPS =
     'run age-keygen -o KEYFILE, keep that file safe, and declare its public key:\n    backup: { recipients: ["age1…"] }';
@@ -95,9 +93,28 @@ export function requirementsFor({ site, plan }: RescueSite, acceptOld: boolean):
     };
 }
 
-/** The site with the addresses, regions and host keys of its virtual machines from the state. Everything else is as declared. */
+/** Elastic pools keep the hosts that they have in the plan. */
+function place(valid: RescueSite, own: readonly RecordedResource[]): RescueSite {
+    const withPorts = choosePorts(valid.site, new Choices(own), own);
+    if (valid.plan.openstack === undefined) {
+        if (isDeepStrictEqual(withPorts.chosenPorts, valid.site.chosenPorts)) return valid;
+        const plan = makePlan(withPorts, expandHosts(withPorts).hosts, valid.plan.warnings);
+        return addMembers({ ...valid, site: withPorts, plan });
+    }
+    const { site, plan } = placeSite(withPorts, readPlace(own));
+    return addMembers({
+        ...valid,
+        site,
+        plan: keepMembers(plan, new Set(valid.plan.instances.map(({ host }) => host))),
+    });
+}
+
+/**
+ * The site with the addresses, regions, ports and host keys that a state has. Everything else is as declared: a rescue changes the state
+ * as it goes, so the checks that compare the two do not apply.
+ */
 export function addMachineConnections(site: RescueSite, resources: readonly StateResource[]): RescueSite {
-    const { plan, site: config } = withPlace(site, site, resources);
-    const members = plan === site.plan ? site.members : findMembers(config, plan);
-    return { ...site, site: config, ...completeConnections({ plan, members }, resources) };
+    const own = selectSiteResources(site.recorded?.name, resources as readonly RecordedResource[]);
+    const { plan, members, ...placed } = place(site, own);
+    return { ...placed, ...completeConnections({ plan, members }, own) };
 }

@@ -18,7 +18,7 @@ import type { RescueContext, RescueSite } from "../rescue/site";
 import { backUpDeployed } from "../backup/stateBackup";
 import { previewRestore, restoreSite } from "./phases/phases";
 
-const restoreInto = ({ site, options, progress }: Call, open: () => Promise<OpenedBackup>): PulumiStack =>
+const restoreInto = ({ site, options, progress }: Call, open: () => Promise<OpenedBackup>): RestoredStack =>
     new RestoredStack(
         site,
         async () => (await open()).pulumi?.revealed,

@@ -3,23 +3,22 @@ import { parseExport, type RecordedResource } from "../../clients/pulumiState";
 import { formatIssues } from "../../common/issue";
 import { asObject, asString } from "../../common/json";
 import { updateRunContext } from "../../common/runContext";
-import { loadStack } from "../../site/load";
 import { describeKept, isHarmful } from "../../site/upgrade/changedDefault";
-import { keepDeployed, requireOutline, type StackLocation } from "../../stack/location";
-import { PulumiStack } from "../../stack/pulumiStack";
+import { keepDeployed, loadSite, requirePlan, type StackLocation } from "../../stack/location";
+import { SiteStack } from "../../stack/siteStack";
 import { type Call, openParts } from "../rescue/call";
-import { findMembers } from "../rescue/site";
+import { addMembers } from "../rescue/site";
 
 type Session = Pick<Call, "options" | "progress" | "programSites">;
 
 /** The stack's state, or else that of the backup. */
 async function readResources(location: StackLocation, session: Session): Promise<readonly RecordedResource[]> {
-    const stack = new PulumiStack(location.folder, location.stack).readOnly();
+    const stack = new SiteStack(location).readOnly();
     const state = await stack.exportState();
-    if (state !== undefined) return parseExport(state.text);
+    if (state !== undefined) return state.resources;
     // The declaration may be valid only with the values of the backup.
-    const { site, plan } = requireOutline({ ...location, rehearsal: undefined }, () => false);
-    const call = { ...session, stack, site: { ...location, site, plan, members: findMembers(site, plan) } };
+    const outline = requirePlan({ ...location, rehearsal: undefined }, { isWanted: () => false });
+    const call = { ...session, stack, site: addMembers({ ...outline, rehearsal: location.rehearsal }) };
     return parseExport((await openParts(call, ["pulumi"])).pulumi?.state ?? "{}");
 }
 
@@ -31,7 +30,7 @@ export async function keepForRestore(location: StackLocation, session: Session):
     const { keptValues = [] } = kept;
     if (keptValues.length > 0) session.progress.log(formatIssues(keptValues.map(describeKept), "warning"));
     const values = keptValues.map(({ path, keep }) => ({ path, keep }));
-    const cluster = asString(asObject(location.recorded?.config ?? loadStack(location.file).config)["cluster"]);
+    const cluster = asString(asObject(loadSite(location).config)["cluster"]);
     updateRunContext({ kept: { cluster, values } });
     return kept;
 }

@@ -23,13 +23,14 @@ const GONE_SEC = 120;
 export async function addAuthorities({ site, stack }: RescueContext): Promise<SitePlan> {
     const { plan } = site;
     if (plan.certificates === undefined) return plan;
-    const { authorities } = await stack.readOutputs();
-    return authorities === undefined ? plan : withAuthorities(plan, authorities);
+    const authorities = (await stack.readRecord())?.authorities;
+    return authorities ? withAuthorities(plan, authorities) : plan;
 }
 
 /** @param login of another principal than the operator */
 export async function connectToMasters(context: RescueContext, login?: Credential): Promise<HttpMesosClient> {
-    const operator = login ?? (await context.stack.readOutputs()).operator;
+    const { principal, secret } = context.site.plan.operator;
+    const operator = login ?? { principal, secret: (await context.stack.readSecret(secret)) ?? "" };
     const { endpoints, masters } = await addAuthorities(context);
     const route = routeTo(context.site, masters.members);
     return new HttpMesosClient(endpoints.masters, operator, { route, tls: masters.tls });

@@ -6,7 +6,7 @@ import { firstLine, UserError } from "../../common/errors";
 import { asObject, type Json, type JsonObject } from "../../common/json";
 import type { ProcessResult } from "../../common/process";
 import { isUnknownStack } from "../../stack/engine/results";
-import { PulumiStack } from "../../stack/pulumiStack";
+import { SiteStack } from "../../stack/siteStack";
 import {
     type EncryptedSetting,
     formatSettingPath,
@@ -33,7 +33,7 @@ function readSecretsProvider(stackFileText: string): object | undefined {
     return salt === undefined ? undefined : { type: "passphrase", state: { salt } };
 }
 
-export class RestoredStack extends PulumiStack {
+export class RestoredStack extends SiteStack {
     /** Answers since the last change, by command. */
     private readonly reads = new Map<string, ProcessResult>();
     private hasDeployed = false;
@@ -45,13 +45,12 @@ export class RestoredStack extends PulumiStack {
         private readonly log: (line: string) => void,
         isReadOnly: boolean,
     ) {
-        super(site.folder, site.stack);
+        super(site);
         this.isReadOnly = isReadOnly;
-        this.scope = site;
     }
 
     /** Many steps read the state, and nobody else changes it while the site is locked. */
-    public override async tryCommand(...call: Parameters<PulumiStack["tryCommand"]>): Promise<ProcessResult> {
+    public override async tryCommand(...call: Parameters<SiteStack["tryCommand"]>): Promise<ProcessResult> {
         const [args] = call;
         const command = args.join(" ");
         if (!command.startsWith("stack export")) return super.tryCommand(...call).finally(() => this.forgetReads(args));

@@ -1,16 +1,17 @@
-/** What the state keeps of a site that a program declares. Verbs read it in place of a stack file. */
+/** The record that `up` leaves of each site, in whatever form it is declared, and the site's part of a state. */
 import type { RecordedResource } from "../../clients/pulumiState";
-import { asString, isObject } from "../../common/json";
+import { asObject, asString, isObject } from "../../common/json";
+import { operatorPrincipal, principalSecret } from "../plan/principals";
 
-/** Name of the component's output. */
+/** Name of the output of the component {@link SECRETS_TYPE}. */
 export const SITE_RECORD = "siteRecord";
 
 export interface SiteRecord {
     /** The prefix of its resource names. @default - it has none */
     readonly name?: string;
-    /** JSON, as under `pulumi-mesos:site` in a stack file. */
-    readonly declaration: string;
-    /** Those of the operator, Marathon and Metronome, by name. */
+    /** JSON, as under `pulumi-mesos:site` in a stack file. @default - the stack file has it, or the site is only an ensemble */
+    readonly declaration?: string;
+    /** Those of the operator, Marathon, Metronome and campaigns, and those that the program gives, by name. */
     readonly secrets: Readonly<Record<string, string>>;
     /** Certificates of the site's own authority, PEM; empty if it has none. */
     readonly authorities: string;
@@ -55,18 +56,36 @@ export function selectSiteResources<T extends Pick<RecordedResource, "type" | "u
     );
 }
 
-/** @param resources with their secrets; a record that is still encrypted is left out */
+/** @param name of the site. @returns none if there is no record, or it is still encrypted */
+function parseRecord(name: string | undefined, record: unknown): SiteRecord[] {
+    if (!isObject(record)) return [];
+    const { declaration, secrets, authorities } = record;
+    if (declaration !== undefined && typeof declaration !== "string") return [];
+    const known = Object.entries(asObject(secrets)).filter(
+        (entry): entry is [string, string] => typeof entry[1] === "string",
+    );
+    return [{ name, declaration, secrets: Object.fromEntries(known), authorities: asString(authorities) }];
+}
+
+/** Up to version 1.4, a program's site had its record in its outermost component, and that of a stack file only the stack's outputs. */
+function convertRecord({ urn, type, outputs = {} }: RecordedResource, names: readonly string[]): SiteRecord[] {
+    if (type === "pulumi:pulumi:Stack" && isObject(outputs["operator"])) {
+        const secrets = { [principalSecret(operatorPrincipal)]: outputs["operator"]["secret"] };
+        return parseRecord(undefined, { secrets, authorities: outputs["authorities"] });
+    }
+    if (!type.startsWith("pulumi-mesos:") || type === SECRETS_TYPE) return [];
+    const record = outputs[SITE_RECORD];
+    // The first records had no name: it was that of the component.
+    return parseRecord(asString(asObject(record)["name"]) || names.find((name) => name === nameOf(urn)), record);
+}
+
+/** One for each site. @param resources of the whole stack, with their secrets */
 export function listSiteRecords(resources: readonly RecordedResource[]): SiteRecord[] {
     const names = listSiteNames(resources);
-    return resources.flatMap(({ urn, type, outputs }) => {
-        const record = outputs?.[SITE_RECORD];
-        if (!type.startsWith("pulumi-mesos:") || !isObject(record) || typeof record["declaration"] !== "string")
-            return [];
-        // Earlier versions recorded no name: it was that of the component.
-        return {
-            name: names.find((name) => name === nameOf(urn)),
-            ...(record as unknown as SiteRecord),
-            authorities: asString(record["authorities"]),
-        };
-    });
+    const current = resources
+        .filter(({ type }) => type === SECRETS_TYPE)
+        .flatMap((resource) => parseRecord(listSiteNames([resource])[0], resource.outputs?.[SITE_RECORD]));
+    // The stack is the first resource, and says least.
+    const converted = resources.flatMap((resource) => convertRecord(resource, names));
+    return [...new Map([...converted, ...current].map((record) => [record.name, record])).values()];
 }

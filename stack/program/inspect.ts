@@ -5,7 +5,6 @@ import { basename, dirname, join, resolve } from "node:path";
 import {
     findPulumiProject,
     type PulumiProject,
-    readProjectDefaults,
     readProjectSettings,
     shortStackName,
 } from "../../clients/pulumiProject";
@@ -13,8 +12,8 @@ import type { RecordedResource } from "../../clients/pulumiState";
 import { asObject, asString, type Json, omitUndefined } from "../../common/json";
 import { PROJECT_DIR } from "../../common/project";
 import { UNREAD_SECRET } from "../../components/site/inspector";
-import { expandHome, hasSecure, type LoadedStack, loadStack, parseStack } from "../../site/load";
-import type { RecordedSite, StackLocation } from "../location";
+import { expandHome, hasSecure } from "../../site/load";
+import { loadProgramStack, type RecordedSite, type StackLocation } from "../location";
 import type { ProgramReport, ProgramRequest } from "./messages";
 import { runsPackageProgram } from "./packageProgram";
 
@@ -41,14 +40,6 @@ export function findOwnProgram(folder: string): PulumiProject | undefined {
     const entries = ["package.json", "index.ts", "index.js"];
     const hasCode = project.main !== undefined || entries.some((name) => existsSync(join(project.folder, name)));
     return hasCode && (asObject(runtime)["name"] ?? runtime) === "nodejs" ? project : undefined;
-}
-
-/** The stack of a program need not have a file. */
-export function loadProgramStack({ file, folder }: Pick<StackLocation, "file" | "folder">): LoadedStack {
-    const project = findPulumiProject(folder);
-    return existsSync(file)
-        ? loadStack(file)
-        : parseStack("", undefined, project?.name, folder, project && readProjectDefaults(project));
 }
 
 /** The stack's configuration by `NAMESPACE:NAME`, with its secrets encrypted. */
@@ -131,8 +122,6 @@ export async function inspectProgram(
             cluster: asString(asObject(declaration)["cluster"]),
             config: expandHome(declaration),
             secrets: omitUndefined(givenSecrets),
-            authorities: "",
-            workIds: [],
             resources,
             origins,
         })),

@@ -119,7 +119,7 @@ async function runProgram(request: ProgramRequest): Promise<void> {
     await installMocks(sdk, request);
     sdk.runtime.setAllConfig({ ...request.config }, [...request.secretKeys]);
     const recorded = new Map(
-        listSiteRecords(request.state).map(({ name, declaration }) => [name, JSON.parse(declaration) as Json]),
+        listSiteRecords(request.state).map(({ name, declaration = "{}" }) => [name, JSON.parse(declaration) as Json]),
     );
     setInspector({
         recall: (site, path) => valueAt(recorded.get(site) ?? {}, path),

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { PulumiStack } from "../../stack/pulumiStack";
+import { SiteStack } from "../../stack/siteStack";
 import { startScript } from "../support/engineScript";
 import { LAB, Stack } from "./stack";
 
@@ -73,9 +73,8 @@ describe("when the stack is lost", () => {
     test("a read-only stack has the secrets of its file, and refuses to write", async () => {
         const environment = jest.replaceProperty(process, "env", stack.env());
         const before = listFiles();
-        const lost = new PulumiStack(
-            stack.dir,
-            "test",
+        const lost = new SiteStack(
+            { folder: stack.dir, stack: "test" },
             startScript(join(__dirname, "../../toolchain/pulumi.mjs")),
         ).readOnly();
         expect(await lost.readConfigSecret("principal-agent")).toBe("secret-of-principal-agent");

@@ -2,8 +2,7 @@
 import { parseExport } from "../../clients/pulumiState";
 import type { Report } from "../../operations/report/report";
 import { toUserUrl } from "../../programs/pages/settings";
-import { planStack } from "../../stack/location";
-import { withPlace } from "../../stack/placedSite";
+import { locateStack, requirePlan } from "../../stack/location";
 import { LAB, type Site, Stack } from "./stack";
 
 const workQueue = {
@@ -68,12 +67,8 @@ test("a campaign in a file of its own gets free ports, and the verbs find them i
     expect(stack.deploy()).not.toContain("restart of production mc");
     const { "production/first": page = "", ...others } = readPages();
     expect([others, page]).toEqual([before, expect.stringMatching(/:9[7-9]\d\d\/$/)]);
-    const location = { stack: "test", folder: stack.dir };
-    const { plan } = withPlace(
-        planStack("test", stack.dir),
-        location,
-        parseExport(stack.pulumi("stack", "export", "-s", "test").text),
-    );
+    const resources = parseExport(stack.pulumi("stack", "export", "-s", "test").text);
+    const { plan } = requirePlan(locateStack({ stack: "test", cwd: stack.dir }), { resources });
     expect(plan.workloads.campaigns.map(({ url }) => toUserUrl(url, plan.pages?.userUrls))).toEqual([
         page,
         before["production/mc"],

@@ -21,7 +21,7 @@ test("the edited copy is a valid site without a cloud, and is restored", async (
     const file = join(project, STACK_FILE);
     const before = readFileSync(file, "utf8");
     const { result, diff } = await withEdits(project, rollingEdits, () =>
-        Promise.resolve(planStackFile(file, undefined, project).result),
+        Promise.resolve(planStackFile(file, project).result),
     );
     expect(result).toMatchObject({ site: { zookeeper: { heapMiB: 4096 } } });
     expect(diff).toMatchSnapshot();

@@ -1,5 +1,5 @@
 /** The stack's state for a status that is read again and again. */
-import { parseExport, type RecordedResource } from "../../../clients/pulumiState";
+import type { RecordedResource } from "../../../clients/pulumiState";
 import type { PulumiStack } from "../../../stack/pulumiStack";
 
 /** Reading the state starts the engine, which is too slow for each round of `--watch`. */
@@ -10,21 +10,18 @@ type Resources = Promise<readonly RecordedResource[] | undefined>;
 export type StateReader = () => Resources;
 
 /**
- * @param first for the first round
- * @returns a function that gives undefined when the state cannot be read, which the reading of the stack's outputs reports
+ * @param first as it was just read
+ * @returns a function that gives undefined when the state cannot be read, which the reading of the site's record reports
  */
-export function createStateReader(stack: Pick<PulumiStack, "exportState">, first = stack): StateReader {
-    const read = async (source: typeof stack): Resources => {
-        const state = await source.exportState();
-        return state === undefined ? [] : parseExport(state.text);
-    };
-    let last: { readonly resources: Resources; readonly untilMs: number } | undefined;
+export function createStateReader(
+    stack: Pick<PulumiStack, "exportState">,
+    first: readonly RecordedResource[],
+): StateReader {
+    const keep = (resources: Resources) => ({ resources, untilMs: Date.now() + KEEP_MS });
+    const read = async (): Resources => (await stack.exportState())?.resources ?? [];
+    let last = keep(Promise.resolve(first));
     return () => {
-        if (last === undefined || Date.now() > last.untilMs)
-            last = {
-                resources: read(last === undefined ? first : stack).catch(() => undefined),
-                untilMs: Date.now() + KEEP_MS,
-            };
+        if (Date.now() > last.untilMs) last = keep(read().catch(() => undefined));
         return last.resources;
     };
 }

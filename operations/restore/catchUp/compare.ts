@@ -7,14 +7,14 @@ import { askTwice, lookUp } from "../../../common/lookup";
 import { formatNames } from "../../../common/wording";
 import { formatIssues, planSiteWork, type WorkPlan } from "../../../site";
 import { rehearseWork } from "../../../site/plan/rehearsedWork";
-import { loadProgramStack } from "../../../stack/program/inspect";
+import { loadSite, requirePlan } from "../../../stack/location";
 import { addOwnWork } from "../../../stack/program/ownWork";
 import { readNodes } from "../../rescue/archive";
 import { selectDataSets } from "../../rescue/data/choose";
 import type { HostPart } from "../../rescue/manifest";
 import type { Copy } from "../../rescue/openBackup";
 import type { RestoreOptions } from "../restorePlan";
-import { parseOwnState, readSite, type RescueContext, type RescueSite } from "../../rescue/site";
+import { parseOwnState, type RescueContext, type RescueSite } from "../../rescue/site";
 import { surveyAgents } from "./agents";
 import { type AppPlan, planApps } from "./apps";
 import type { Difference, Evidence, FormerState } from "./evidence";
@@ -42,10 +42,9 @@ export function planFrameworks({ plan }: Pick<RescueSite, "plan">, evidence: Evi
 /** @throws {UserError} with all errors in the definitions */
 export function readWork(location: RescueSite, resources: readonly RecordedResource[]): WorkPlan {
     // Definitions are checked against all agents that elastic pools can have.
-    const { site, plan, folder, file, recorded } = readSite(location);
-    const stack = loadProgramStack(location);
-    const values = recorded ? { ...stack.values, hasSecret: () => true } : stack.values;
-    const result = planSiteWork(site, plan, folder, values, {
+    const { site, plan, folder, file, recorded } = requirePlan(location);
+    const stack = loadSite(location);
+    const result = planSiteWork(site, plan, folder, stack.values, {
         resources: () => resources,
         isOutdated: true,
         keepsDeployed: true,

@@ -21,7 +21,8 @@ import { listRecordedHosts } from "../place/move";
 import { leaveOldPlace } from "../place/newPlace";
 import { NO_CLOUD, surveyCloud } from "../place/projects";
 import type { RestoreOptions } from "../restorePlan";
-import { readSite, type RescueContext, type RescueSite } from "../../rescue/site";
+import { requirePlan } from "../../../stack/location";
+import type { RescueContext, RescueSite } from "../../rescue/site";
 import { requireIdleHosts } from "./idleHosts";
 
 type Resources = readonly RecordedResource[];
@@ -94,7 +95,7 @@ export async function admitRehearsal(
 ): Promise<void> {
     const original = parseExport((await options.openParts(["pulumi"])).pulumi?.state ?? "{}");
     const state = await context.stack.exportState();
-    const isMarked = readSite({ ...context.site, rehearsal: undefined }).site.rehearsal !== undefined;
+    const isMarked = requirePlan({ ...context.site, rehearsal: undefined }).site.rehearsal !== undefined;
     const name = shortStackName(context.site.stack);
     if (stackNameOf(original) === name || (state !== undefined && !isMarked))
         refuse(

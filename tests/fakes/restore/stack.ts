@@ -101,14 +101,14 @@ export class FakeStack {
         return changes;
     }
 
-    /** The methods of `PulumiStack` that a restore calls. */
+    /** The methods of `SiteStack` that a restore calls. */
     public readonly commands = {
         exportState: () => (this.resources.length === 0 ? undefined : { text: this.text, resources: this.resources }),
         importState: (text: string, edit: StateEdit) => void (this.resources = parseExport(edit(text))),
         rewriteState: (text: string) => void (this.resources = parseExport(text)),
         revealResources: () => this.resources,
         findMissingSecrets: () => [],
-        readOutputs: () => ({}),
+        readRecord: () => undefined,
         readSecret: () => "secret",
         readSecrets: (names: readonly string[]) => new Map(names.map((name) => [name, "secret"])),
         refreshResources: (urns: readonly string[]) => this.refresh(urns),

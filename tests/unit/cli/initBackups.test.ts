@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { decryptWith, encryptFor } from "../../../clients/age";
-import { planStack } from "../../../stack/location";
+import { locateStack, requirePlan } from "../../../stack/location";
 import { hostTest } from "../../support/hostTest";
 import { pulumiMesos } from "./runCommandLine";
 
@@ -23,7 +23,7 @@ async function init(...options: string[]) {
     const outcome = await pulumiMesos("init", "new", "-C", join(home, "site"), ...options);
     expect(outcome).toMatchObject({ status: 0, stderr: "" });
     return {
-        ...planStack("new", join(home, "site")),
+        ...requirePlan(locateStack({ stack: "new", cwd: join(home, "site") })),
         stdout: outcome.stdout,
         key: /\S+\.key$/m.exec(outcome.stdout)?.[0] ?? "",
     };

@@ -2,7 +2,7 @@
 import { PROJECT_DIR } from "../../../common/project";
 import type { SitePlan } from "../../../site";
 import { completeConnections } from "../../../stack/connections";
-import { planStack } from "../../../stack/location";
+import { locateStack, requirePlan } from "../../../stack/location";
 import { listLockHosts } from "../../../stack/lock/hosts";
 import { elasticSite } from "../site/elasticSite";
 import { planOf } from "../site/sites";
@@ -46,7 +46,7 @@ function withRecordedMachines(plan: SitePlan): SitePlan {
 }
 
 test("the servers and two other hosts keep the lock; virtual machines only once their keys are known", () => {
-    const { plan } = planStack("prod", PROJECT_DIR);
+    const { plan } = requirePlan(locateStack({ stack: "prod", cwd: PROJECT_DIR }));
     const servers = new Set([...plan.zookeeper.members, ...plan.masters.members].map(({ host }) => host));
     const names = listNames(withRecordedMachines(plan));
     expect(new Set(names.slice(0, -2))).toEqual(servers);

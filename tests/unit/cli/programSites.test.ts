@@ -2,11 +2,11 @@
 import { factsFromFlags } from "../../../clients/marathon/definitions";
 import type { RecordedResource } from "../../../clients/pulumiState";
 import { describeBareSite } from "../../../operations/rescue/programSites";
-import { readSite } from "../../../operations/rescue/site";
 import { nameOf, typeOf } from "../../../provider/urn";
 import { listSiteRecords, SECRETS_TYPE, selectSiteResources } from "../../../site/deployed/record";
 import { findDifferences } from "../../../stack/declaredWork";
 import { listFoundation, listMachineTargets } from "../../../stack/program/targets";
+import { requirePlan } from "../../../stack/location";
 
 const ENSEMBLE = "pulumi-mesos:zookeeper:ZooKeeperEnsemble";
 
@@ -44,7 +44,7 @@ test("a site that version 1.0 has recorded is named after its component", () => 
 });
 
 test("the name of a cluster is enough to look for its backups", () => {
-    expect(readSite({ stack: "s", folder: ".", file: "", recorded: describeBareSite("shop") }).plan.cluster).toBe(
+    expect(requirePlan({ stack: "s", folder: ".", file: "", recorded: describeBareSite("shop") }).plan.cluster).toBe(
         "shop",
     );
 });

@@ -6,13 +6,13 @@ import { outlineSite } from "../../../site/outline";
 import { routeToOthers } from "../../../site/plan/routes";
 import { listAgents, listServices } from "../../../site/plan/services";
 import { listItems, listJobs, planDeclaredWork } from "../../../stack/declaredWork";
-import { requireOutline, requirePlan } from "../../../stack/location";
+import { requirePlan } from "../../../stack/location";
 import { changed, planOf } from "./sites";
 
 const folder = join(__dirname, "../../..");
 const location = { stack: "prod", folder, file: join(folder, "Pulumi.prod.yaml") };
 const whole = requirePlan(location);
-const outline = requireOutline(location, () => false);
+const outline = requirePlan(location, { isWanted: () => false });
 const others = outline.plan.otherAgents ?? [];
 
 const sortAgents = (plan: SitePlan) => listAgents(plan).sort((a, b) => a.host.localeCompare(b.host));
@@ -32,7 +32,7 @@ test("it has the same apps, jobs and secrets", () => {
 });
 
 test.each(others.map(({ host }) => host))("%s has the same services when it is asked for", (name) => {
-    const [first, second] = [whole, requireOutline(location, mayMeanHost(name))].map(({ plan }) =>
+    const [first, second] = [whole, requirePlan(location, { isWanted: mayMeanHost(name) })].map(({ plan }) =>
         listServices(plan)
             .filter(({ host }) => host === name)
             .map(({ connection, service, units }) => ({ connection, service, units })),

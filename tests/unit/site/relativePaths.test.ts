@@ -75,7 +75,7 @@ function plan(changes: Tree) {
         JSON.stringify({ config: { "pulumi-mesos:site": changed(changes) } }),
     );
     const { file, folder } = locateStack({ stack: "s", cwd: project });
-    const { stack, result } = planStackFile(file, undefined, folder);
+    const { stack, result } = planStackFile(file, folder);
     if ("issues" in result) throw new Error(formatIssues(result.issues));
     const work = planSiteWork(result.site, result.plan, folder, stack.values);
     if ("issues" in work) throw new Error(formatIssues(work.issues));

@@ -24,7 +24,7 @@ test("the query goes on while the engine runs, and all its reads share that run"
         onStart?.(undefined as never);
         return new Promise((resolve) => ends.push(() => resolve(exported)));
     });
-    const state = ExcerptStack.open(locateStack(options), await startExport(options));
+    const state = new ExcerptStack(locateStack(options), await startExport(options));
     ends.forEach((end) => end());
     expect([await state.revealResources(), (await state.exportState())?.resources]).toEqual([resources, resources]);
     expect(engine).toHaveBeenCalledTimes(1);
@@ -32,7 +32,7 @@ test("the query goes on while the engine runs, and all its reads share that run"
 
 test("without the key, the query still reads the encrypted state", async () => {
     engine.mockResolvedValueOnce({ ...exported, code: 1 }).mockResolvedValue(exported);
-    const state = ExcerptStack.open(locateStack(options), await startExport(options));
+    const state = new ExcerptStack(locateStack(options), await startExport(options));
     expect((await state.exportState())?.resources).toEqual(resources);
     expect(engine.mock.calls.map(([args]) => args.includes("--show-secrets"))).toEqual([true, false]);
 });

@@ -24,7 +24,7 @@ function openStack(script: string): ExcerptStack {
     const record = `(await import("node:fs")).appendFileSync("calls", process.argv.slice(2, 5).join(" "));`;
     writeFileSync(join(folder, "pulumi.mjs"), record + script);
     writeFileSync(join(folder, "calls"), "");
-    return new ExcerptStack(folder, "lab", startScript(join(folder, "pulumi.mjs")));
+    return new ExcerptStack({ folder, stack: "lab" }, {}, startScript(join(folder, "pulumi.mjs")));
 }
 
 test("the engine starts once for the operator's credential and the passwords", async () => {
@@ -42,7 +42,7 @@ test("the engine starts once for the operator's credential and the passwords", a
             },
         ),
     );
-    expect(await readStackSecrets({}, plan, state)).toMatchObject({ operator });
+    expect(await readStackSecrets(plan, state)).toMatchObject({ operator });
     expect(await state.readSecret("api")).toBe("pw");
     expect(readFileSync(join(folder, "calls"), "utf8")).toBe("stack export --show-secrets");
 });
@@ -61,11 +61,11 @@ test.each([
         },
         { urn: "urn:pulumi:lab::p::t::w1", type: "mesos:index:HostConfig", inputs: { files } },
     );
-    expect(await readStackSecrets({}, plan, openStack(state))).toMatchObject({ agentsShareLogin });
+    expect(await readStackSecrets(plan, openStack(state))).toMatchObject({ agentsShareLogin });
 });
 
 test.each([
-    [printState(), 'the stack has no output "operator"'],
+    [printState(), "no up has recorded the site yet"],
     [
         'console.log("s3cret"); console.error("error: incorrect passphrase"); process.exitCode = 1;',
         "pulumi stack export: exit status 1: error: incorrect passphrase",
@@ -76,6 +76,6 @@ test.each([
     ],
 ])("without the credential, a query continues and says why (%#)", async (script, reason) => {
     const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
-    expect((await readStackSecrets({}, plan, openStack(script))).operator).toBeUndefined();
+    expect((await readStackSecrets(plan, openStack(script))).operator).toBeUndefined();
     expect(write.mock.calls).toEqual([[`continuing without the operator's credential: ${reason}\n`]]);
 });

@@ -11,7 +11,7 @@ import { OnCallProject, WEB, withoutSecrets } from "../../../unit/cli/onCall/pro
 
 const mockSecrets = withoutSecrets;
 jest.mock("../../../../stack/stackSecrets", () => ({
-    readStackSecrets: (_location: unknown, plan: SitePlan) => mockSecrets(plan),
+    readStackSecrets: (plan: SitePlan) => mockSecrets(plan),
 }));
 
 const withBrowser = browserProgram === undefined ? test.skip : test;

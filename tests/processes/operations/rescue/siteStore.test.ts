@@ -8,7 +8,7 @@ import type { RescueContext } from "../../../../operations/rescue/site";
 import { openSiteStore } from "../../../../operations/rescue/siteStore";
 import { listStoreConnections } from "../../../../site/plan/storeConnections";
 import { formatIssues, planSite } from "../../../../site";
-import type { PulumiStack } from "../../../../stack/pulumiStack";
+import type { SiteStack } from "../../../../stack/siteStack";
 import { hasSshd, type Sshd, startSshd } from "../../../support/sshd";
 import { changed, type Tree } from "../../../unit/site/sites";
 
@@ -23,7 +23,7 @@ function contextOf(changes: Tree): RescueContext {
     const members = { zookeeper: [], registry: [] };
     return {
         site: { ...result, members, stack: "test", folder: dir, file: join(dir, "Pulumi.test.yaml") },
-        stack: { exportState } as unknown as PulumiStack,
+        stack: { exportState } as unknown as SiteStack,
         progress: new Progress(() => undefined),
     };
 }

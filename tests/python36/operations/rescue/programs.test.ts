@@ -27,7 +27,7 @@ jest.mock("../../../../operations/rescue/hosts", () => ({
         runLocally(host, input),
 }));
 
-jest.mock("../../../../stack/recordedSite", () => ({ readRecordedSites: () => Promise.resolve([]) }));
+jest.mock("../../../../stack/recordedSite", () => ({ listSites: (location: object) => Promise.resolve([location]) }));
 jest.mock("../../../../stack/stackKey", () => ({ revealStack: () => Promise.resolve(undefined) }));
 
 const test = hostTest("python3", "age");

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import type { SitePlan } from "../../../../site";
-import { PulumiStack } from "../../../../stack/pulumiStack";
+import { SiteStack } from "../../../../stack/siteStack";
 import { AnsweringServer } from "../../../fakes/answers";
 import { siteWithoutMetronome } from "../../workloads/builds/launcherSite";
 import { pulumiMesos } from "../runCommandLine";
@@ -28,7 +28,7 @@ const store = new AnsweringServer({
     [`/launcher/jobs/${CANDIDATE}/runs/r1/stop`]: {},
 });
 const folder = mkdtempSync(join(tmpdir(), "build-command-"));
-const readSecret = jest.spyOn(PulumiStack.prototype, "readSecret").mockResolvedValue("token");
+const readSecret = jest.spyOn(SiteStack.prototype, "readSecret").mockResolvedValue("token");
 const build = (...args: string[]) => pulumiMesos("build", ...args, "-s", "test", "-C", folder);
 
 beforeAll(async () => {

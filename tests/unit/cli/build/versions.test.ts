@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import type { SitePlan } from "../../../../site";
-import { PulumiStack } from "../../../../stack/pulumiStack";
+import { SiteStack } from "../../../../stack/siteStack";
 import { startPageServer } from "../../../../workloads/builds/program/serve";
 import { makeRun, openHistory } from "../../../support/releaseHistory";
 import { siteWithoutMetronome } from "../../workloads/builds/launcherSite";
@@ -25,7 +25,7 @@ const build = (...args: string[]) => pulumiMesos("build", "daily", ...args, "-s"
 let server: Server;
 
 beforeAll(async () => {
-    jest.spyOn(PulumiStack.prototype, "readSecret").mockResolvedValue("token");
+    jest.spyOn(SiteStack.prototype, "readSecret").mockResolvedValue("token");
     writeFileSync(join(folder, "token"), "token");
     server = await startPageServer(0, openHistory(folder, runs));
     const site = siteWithoutMetronome({

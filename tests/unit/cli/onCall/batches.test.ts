@@ -11,8 +11,10 @@ const planned = planSite(loadStack(join(__dirname, "../../../sites/Pulumi.worklo
 const withToken = (token?: string) =>
     ({
         ...planned,
-        location: { recorded: { secrets: {}, authorities: "PEM" } },
-        state: { readSecret: () => Promise.resolve(token) },
+        state: {
+            readSecret: () => Promise.resolve(token),
+            readRecord: () => Promise.resolve({ secrets: {}, authorities: "PEM" }),
+        },
     }) as unknown as OpenSite;
 
 afterEach(() => jest.restoreAllMocks());

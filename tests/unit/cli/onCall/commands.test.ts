@@ -9,7 +9,7 @@ import { DELETED_WEB, OnCallProject, mesosTask, NIGHTLY, OLD_WEB, WEB, withoutSe
 
 const mockSecrets = withoutSecrets;
 jest.mock("../../../../stack/stackSecrets", () => ({
-    readStackSecrets: (_location: unknown, plan: SitePlan) => mockSecrets(plan),
+    readStackSecrets: (plan: SitePlan) => mockSecrets(plan),
 }));
 // The signals of this process belong to jest.
 jest.mock("../../../../stack/lock/hosts", () => ({ findLockHosts: () => Promise.resolve([]) }));

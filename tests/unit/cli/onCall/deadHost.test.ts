@@ -13,7 +13,7 @@ import { NIGHTLY, OnCallProject, withoutSecrets } from "./project";
 
 const mockSecrets = withoutSecrets;
 jest.mock("../../../../stack/stackSecrets", () => ({
-    readStackSecrets: (_location: unknown, plan: SitePlan) => mockSecrets(plan),
+    readStackSecrets: (plan: SitePlan) => mockSecrets(plan),
 }));
 jest.mock("../../../../stack/lock/hosts", () => ({ findLockHosts: () => Promise.resolve([]) }));
 jest.mock("../../../../operations/diagnose/unitState", () => ({

@@ -18,7 +18,7 @@ const mockLoopback = (plan: SitePlan): SitePlan =>
     JSON.parse(JSON.stringify(plan).replaceAll("bm4.invalid", "127.0.0.1")) as SitePlan;
 
 jest.mock("../../../../stack/stackSecrets", () => ({
-    readStackSecrets: (_location: unknown, plan: SitePlan) => ({
+    readStackSecrets: (plan: SitePlan) => ({
         plan: mockLoopback(plan),
         operator: { principal: "operator", secret: "s3cret" },
         authorities: undefined,

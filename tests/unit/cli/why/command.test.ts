@@ -10,7 +10,7 @@ import { app, framework, mesosAnswers, queue, role, slave, task, unusedOffer } f
 import { pulumiMesos } from "../runCommandLine";
 
 jest.mock("../../../../stack/stackSecrets", () => ({
-    readStackSecrets: (_location: unknown, plan: SitePlan) => ({
+    readStackSecrets: (plan: SitePlan) => ({
         plan,
         operator: { principal: "operator", secret: "s3cret" },
         authorities: undefined,

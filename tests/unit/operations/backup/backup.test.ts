@@ -13,10 +13,10 @@ import { inspectMembers, packPart, runPython } from "../../../../operations/resc
 import { backupParts, type Manifest, type Part, sha256 } from "../../../../operations/rescue/manifest";
 import { openBackups } from "../../../../operations/rescue/openBackup";
 import { Progress } from "../../../../operations/rescue/progress";
-import { readSite, type RescueContext, type RescueSite } from "../../../../operations/rescue/site";
+import { addMembers, type RescueContext, type RescueSite } from "../../../../operations/rescue/site";
 import { openSiteStore } from "../../../../operations/rescue/siteStore";
 import { backUpDeployed } from "../../../../operations/backup/stateBackup";
-import type { PulumiStack } from "../../../../stack/pulumiStack";
+import type { SiteStack } from "../../../../stack/siteStack";
 
 function mockOnly(path: string, ...names: string[]): object {
     const actual = jest.requireActual<object>(`../../../../operations/rescue/${path}`);
@@ -33,11 +33,14 @@ jest.mock("../../../../operations/rescue/archive", () => ({
 }));
 jest.mock("../../../../operations/backup/records", () => ({ writeHostRecord: jest.fn() }));
 jest.mock("../../../../operations/rescue/hosts", () => mockOnly("hosts", "inspectMembers", "packPart", "runPython"));
-jest.mock("../../../../operations/rescue/site", () => mockOnly("site", "readSite"));
+jest.mock("../../../../operations/rescue/site", () => mockOnly("site", "addMembers"));
 jest.mock("../../../../operations/rescue/siteStore", () => ({ openSiteStore: jest.fn() }));
-jest.mock("../../../../stack/recordedSite", () => ({
-    readRecordedSites: () => Promise.resolve([{ config: { backup: {} } }]),
+jest.mock("../../../../stack/location", () => ({
+    loadSite: () => ({ config: { backup: {} } }),
+    requirePlan: jest.fn(),
 }));
+jest.mock("../../../../stack/recordedSite", () => ({ listSites: () => Promise.resolve([{}]) }));
+jest.mock("../../../../stack/siteStack", () => ({ SiteStack: jest.fn(() => stack) }));
 
 const folder = mkdtempSync(join(tmpdir(), "backup-"));
 const location = { stack: "s", folder, file: join(folder, "Pulumi.s.yaml") };
@@ -62,7 +65,7 @@ const store: BackupStore = {
 const stack = {
     exportState: () => Promise.resolve(stateOf("monday")),
     revealState: () => Promise.resolve("revealed"),
-} as unknown as PulumiStack;
+} as unknown as SiteStack;
 
 function createContext(backup: object = {}, plan: object = {}, rehearsal?: object): RescueContext {
     const listMembers = (part: string) =>
@@ -73,7 +76,7 @@ function createContext(backup: object = {}, plan: object = {}, rehearsal?: objec
         plan: { cluster: "c", backups: [], ...plan },
         members: { zookeeper: listMembers("zookeeper"), registry: listMembers("registry") },
     } as unknown as RescueSite;
-    jest.mocked(readSite).mockReturnValue(site);
+    jest.mocked(addMembers).mockReturnValue(site);
     return { site, stack, progress: new Progress(() => undefined) };
 }
 

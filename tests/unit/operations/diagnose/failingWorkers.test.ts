@@ -9,7 +9,7 @@ import { OnCallProject, OLD_WEB, withoutSecrets } from "../../cli/onCall/project
 
 const mockSecrets = withoutSecrets;
 jest.mock("../../../../stack/stackSecrets", () => ({
-    readStackSecrets: (_location: unknown, plan: SitePlan) => mockSecrets(plan),
+    readStackSecrets: (plan: SitePlan) => mockSecrets(plan),
 }));
 
 const site = new OnCallProject();

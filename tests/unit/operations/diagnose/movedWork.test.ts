@@ -47,7 +47,7 @@ test.each([
     const former = { host: "bm5", connection: { address: "10.0.0.5" }, name: "production-pilot" };
     jest.mocked(readFormerServices).mockReturnValue([former] as unknown as ReturnType<typeof readFormerServices>);
     jest.mocked(visitFormer).mockResolvedValue(found);
-    const site = { location: {}, state: { exportState: () => Promise.resolve({ resources: [] }) } };
+    const site = { resources: [] };
     const healthy = makeAnswer({ kind: "agent", name, summary: "It runs as declared." });
     const answer = await addFormerServices(healthy, site as unknown as OpenSite, {} as Ssh);
     expect(answer.state).toBe(state);

@@ -1,3 +1,4 @@
+import type { JsonObject } from "../../../../common/json";
 import { stepVariables } from "../../../../clients/setup/step";
 import type { SiteStatus } from "../../../../operations/observe/status/model";
 import { listPendingHosts } from "../../../../operations/observe/status/pending";
@@ -6,7 +7,7 @@ import { createStateReader } from "../../../../operations/observe/status/stateRe
 import "../../../../workloads";
 
 test("pending services and setup steps of this site name their hosts", async () => {
-    const service = (host: string, cluster: string, outputs: object) => ({
+    const service = (host: string, cluster: string, outputs: JsonObject) => ({
         urn: "",
         type: "",
         inputs: { host, cluster },
@@ -19,11 +20,10 @@ test("pending services and setup steps of this site name their hosts", async () 
         service("b1", "other", { __pending: { reason: "down" } }),
         { urn: "", type: "", inputs: { environment }, outputs: { stderr: "pending: down" } },
     ];
-    const exportState = jest.fn().mockResolvedValue({ text: JSON.stringify({ deployment: { resources } }) });
-    const read = createStateReader({ exportState });
-    await read();
+    const exportState = jest.fn();
+    const read = createStateReader({ exportState }, resources);
     expect(listPendingHosts((await read()) ?? [], "lab")).toEqual(["a2", "a10"]);
-    expect(exportState).toHaveBeenCalledTimes(1);
+    expect(exportState).not.toHaveBeenCalled();
 });
 
 test("an offline agent is no problem, and neither are its pending changes", () => {

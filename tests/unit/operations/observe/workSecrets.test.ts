@@ -27,7 +27,7 @@ function readWithApp(fields: object) {
     writeFileSync(join(folder, "apps", "web.json"), JSON.stringify(app));
     const { site, plan } = requirePlan(location);
     const state = { readSecrets: (names: string[]) => new Map(names.map((name) => [name, `value of ${name}`])) };
-    return readWorkSecrets({ location, site, declared: plan, state } as unknown as OpenSite);
+    return readWorkSecrets({ ...location, site, declared: plan, state } as unknown as OpenSite);
 }
 
 beforeAll(() => {

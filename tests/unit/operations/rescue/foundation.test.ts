@@ -5,9 +5,10 @@ import { surveyMachines } from "../../../../operations/restore/cloud/recoverMach
 import { describeBareSite } from "../../../../operations/rescue/programSites";
 import { Progress } from "../../../../operations/rescue/progress";
 import { findSilentHosts } from "../../../../operations/restore/reachable";
-import { readSite } from "../../../../operations/rescue/site";
+import { addMembers } from "../../../../operations/rescue/site";
 import { typeOf } from "../../../../provider/urn";
-import type { PulumiStack } from "../../../../stack/pulumiStack";
+import type { SiteStack } from "../../../../stack/siteStack";
+import { requirePlan } from "../../../../stack/location";
 import { smallSite } from "../../site/sites";
 
 jest.mock("../../../../operations/restore/reachable");
@@ -21,18 +22,20 @@ const resources = [
     { urn: ENSEMBLE, type: typeOf(ENSEMBLE), dependencies: [NETWORK] },
 ];
 const context = {
-    site: readSite({
-        stack: "s",
-        folder: ".",
-        file: "",
-        recorded: { ...describeBareSite("small"), config: smallSite(), resources },
-    }),
+    site: addMembers(
+        requirePlan({
+            stack: "s",
+            folder: ".",
+            file: "",
+            recorded: { ...describeBareSite("small"), config: smallSite(), resources },
+        }),
+    ),
     stack: {
         exportState: () => Promise.resolve({ text: "{}", resources }),
         findMissingSecrets: () => Promise.resolve([]),
         findPlugin: () => Promise.resolve("plugin"),
         adoptMachines: () => Promise.resolve({ code: 0, output: "" }),
-    } as unknown as PulumiStack,
+    } as unknown as SiteStack,
     progress: new Progress(() => undefined),
 };
 

@@ -2,7 +2,6 @@
 import type * as Site from "../../../../site";
 import type * as DeclaredWork from "../../../../stack/declaredWork";
 import type * as Location from "../../../../stack/location";
-import type * as Inspect from "../../../../stack/program/inspect";
 import { identify, remember } from "../../../support/remember";
 
 export function rememberPlans(): typeof Site {
@@ -24,10 +23,9 @@ export function rememberDifferences(): typeof DeclaredWork {
 
 export function rememberLocations(): typeof Location {
     const actual = jest.requireActual<typeof Location>("../../../../stack/location");
-    return { ...actual, planLocation: remember(actual.planLocation, ({ file }, read) => [file, read?.()]) };
-}
-
-export function rememberFiles(): typeof Inspect {
-    const actual = jest.requireActual<typeof Inspect>("../../../../stack/program/inspect");
-    return { ...actual, loadProgramStack: remember(actual.loadProgramStack, ({ file }) => file) };
+    return {
+        ...actual,
+        requirePlan: remember(actual.requirePlan, ({ file }) => file),
+        loadSite: remember(actual.loadSite, ({ file }) => file),
+    };
 }

@@ -13,9 +13,10 @@ import type { OpenedBackup } from "../../../../operations/rescue/openBackup";
 import { Progress } from "../../../../operations/rescue/progress";
 import { previewRestore, restoreSite } from "../../../../operations/restore/phases/phases";
 import type { RestoreOptions } from "../../../../operations/restore/restorePlan";
-import { readSite, type RescueSite } from "../../../../operations/rescue/site";
+import { addMembers, type RescueSite } from "../../../../operations/rescue/site";
 import { listServices } from "../../../../site/plan/services";
-import type { PulumiStack } from "../../../../stack/pulumiStack";
+import { requirePlan } from "../../../../stack/location";
+import type { SiteStack } from "../../../../stack/siteStack";
 import { packData, unpackData } from "../../../fakes/restore/answers";
 import { FakeCloud } from "../../../fakes/restore/cloud";
 import { type Fault, FAULTS, FaultyNetwork } from "../../../fakes/restore/network";
@@ -31,7 +32,6 @@ function mockOnly(path: string, name: string): object {
 }
 
 jest.mock("../../../../operations/rescue/archive", () => ({ readFacts: jest.fn(), readNodes: jest.fn() }));
-jest.mock("../../../../operations/rescue/site", () => mockOnly("operations/rescue/site", "readSite"));
 jest.mock("../../../../clients/http/request", () => mockOnly("clients/http/request", "requestText"));
 jest.mock("../../../../clients/mesos/request", () => mockOnly("clients/mesos/request", "requestMesos"));
 jest.mock("../../../../clients/ssh/dial");
@@ -44,9 +44,6 @@ jest.mock("../../../../stack/declaredWork", () =>
 );
 jest.mock("../../../../stack/location", () =>
     jest.requireActual<Plans>("../rescue/rememberedPlans").rememberLocations(),
-);
-jest.mock("../../../../stack/program/inspect", () =>
-    jest.requireActual<Plans>("../rescue/rememberedPlans").rememberFiles(),
 );
 jest.mock("node:timers/promises", () => ({
     setTimeout: (ms: number) => new Promise((resolve) => setTimeout(resolve, ms)),
@@ -102,9 +99,7 @@ function declareSite({ net, cloud }: (typeof PLACES)[Place]): RescueSite {
     };
     const file = join(folder, `${net}-${cloud ?? "metal"}.yaml`);
     writeFileSync(file, JSON.stringify({ config: { "pulumi-mesos:site": site } }));
-    return jest
-        .requireActual<{ readSite: typeof readSite }>("../../../../operations/rescue/site")
-        .readSite({ stack: "s", folder, file });
+    return addMembers(requirePlan({ stack: "s", folder, file }));
 }
 
 beforeAll(() => {
@@ -219,11 +214,10 @@ class Trial {
         network.connect();
         this.requests = network.requests;
         const { declared, cloud } = this;
-        jest.mocked(readSite).mockReturnValue(declared);
         const recreateMachines = async (): Promise<void> => {
             for (const [title, step] of cloud.listSteps()) await network.send(`cloud: ${title}`, step);
         };
-        const stack = { ...network.wrap("pulumi", this.stack.commands), recreateMachines } as unknown as PulumiStack;
+        const stack = { ...network.wrap("pulumi", this.stack.commands), recreateMachines } as unknown as SiteStack;
         const openParts = (parts: readonly Part[]) =>
             network.send(`store: ${parts.join()}`, () => this.openBackup(parts));
         const context = { site: declared, stack, progress: new Progress((line) => this.log.push(line)) };

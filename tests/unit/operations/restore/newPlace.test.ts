@@ -7,13 +7,14 @@ import { asObject, type Json } from "../../../../common/json";
 import { leaveOldPlace, moveToNewPlace } from "../../../../operations/restore/place/newPlace";
 import { NO_CLOUD } from "../../../../operations/restore/place/projects";
 import { describeBareSite } from "../../../../operations/rescue/programSites";
-import { readSite, type RescueSite } from "../../../../operations/rescue/site";
+import { addMembers, type RescueSite } from "../../../../operations/rescue/site";
 import { planSite } from "../../../../site";
 import { isEstablished } from "../../../../site/deployed/established";
 import { readFormerServices } from "../../../../site/deployed/formerServices";
 import { MOVED } from "../../../../site/deployed/place";
 import { loadStack } from "../../../../site/load";
 import { editResources, providerUrn } from "../../../../stack/stateEdit";
+import { requirePlan } from "../../../../stack/location";
 import { changed, type Tree } from "../../site/sites";
 
 const folder = join(__dirname, "../../../released/a66aec9/lab");
@@ -32,7 +33,7 @@ function siteWith(moved: readonly number[], stack = "lab", changes: Tree = {}): 
         { hosts: Object.fromEntries(hosts), ...changes },
         structuredClone(loadStack(join(folder, "Pulumi.lab.yaml")).config) as Tree,
     );
-    return readSite({ stack, folder, file: "", recorded: { ...describeBareSite("lab"), config } });
+    return addMembers(requirePlan({ stack, folder, file: "", recorded: { ...describeBareSite("lab"), config } }));
 }
 
 /** Everything with which the plugin could send a password somewhere. */

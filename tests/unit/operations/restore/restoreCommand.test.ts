@@ -14,6 +14,7 @@ import { backUpDeployed } from "../../../../operations/backup/stateBackup";
 import { SiteLock } from "../../../../provider/lock/siteLock";
 import { compareCheckout, type Update } from "../../../../stack/deploy/lastDeployment";
 import { PulumiStack } from "../../../../stack/pulumiStack";
+import { SiteStack } from "../../../../stack/siteStack";
 
 jest.mock("../../../../operations/rescue/call", () => ({ openDeclaredStore: jest.fn(), openParts: jest.fn() }));
 jest.mock("../../../../operations/restore/finalChanges", () => ({ listFinalChanges: jest.fn() }));
@@ -56,7 +57,7 @@ const restore = (call: Call): Promise<boolean> => runRestore(call, () => steps.p
 function createCall(options: RescueOptions = {}, fields: object = {}): Call {
     const site = { folder: "/none", stack: "s", file: "/none/s.yaml", site: {}, plan: { cluster: "c" }, ...fields };
     const progress = new Progress((line) => steps.push(line.replace(/^\S+ +/, "")));
-    const stack = new PulumiStack(site.folder, site.stack);
+    const stack = new SiteStack(site);
     return { site, stack, progress, options, programSites: { readAgain } } as unknown as Call;
 }
 

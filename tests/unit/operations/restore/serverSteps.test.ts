@@ -54,11 +54,11 @@ function createContext(): RescueContext {
         endpoints: { zookeeper: [], masters: [{ name: "m1", address: "192.0.2.1", port: 5050 }] },
         zookeeper: { members: [] },
         masters: { members: [] },
+        operator: { principal: "operator", secret: "principal-operator" },
         schedulers: [{ kind: "marathon" }],
         pools: [{ agents }],
     };
     const stack = {
-        readOutputs: () => Promise.resolve({}),
         readSecret: () => Promise.resolve(""),
         deploy: ({ args, isRefreshed }: Deployment) =>
             steps.take(

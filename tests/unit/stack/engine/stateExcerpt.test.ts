@@ -40,7 +40,7 @@ test("an excerpt lacks only agents that add nothing, and follows the state", () 
 
 test("a query asks for the excerpt, and keeps the environment that names its backend", async () => {
     const start = jest.fn().mockResolvedValue({ code: 0, stdout: Buffer.alloc(0), stderr: "" });
-    await new ExcerptStack(folder, "big", start).runCommand(["stack", "export"]);
+    await new ExcerptStack({ folder, stack: "big" }, {}, start).runCommand(["stack", "export"]);
     expect(start.mock.lastCall).toMatchObject([
         expect.anything(),
         { isExcerpt: true, env: { PATH: process.env["PATH"] } },

@@ -15,7 +15,7 @@ function plan(files: Readonly<Record<string, string>>, changes: Tree = { "worklo
         for (const [name, text] of Object.entries(files)) writeFileSync(join(root, "mc", name), text);
         const file = join(root, "Pulumi.x.yaml");
         writeFileSync(file, stringify({ config: { "pulumi-mesos:site": siteWith(changes) } }));
-        return planStackFile(file, undefined, root).result;
+        return planStackFile(file, root).result;
     } finally {
         rmSync(root, { recursive: true });
     }

@@ -6,7 +6,7 @@ import { parseExport } from "../../../../clients/pulumiState";
 import { planRestarts } from "../../../../provider/host/config";
 import { loadStack } from "../../../../site/load";
 import { listPlacements } from "../../../../site/plan/placements";
-import { withPlace } from "../../../../stack/placedSite";
+import { outlineSite } from "../../../../site/outline";
 import { countRuns } from "../../../support/searches";
 import { decide } from "../../../support/keepingLines";
 import { changed, type Tree } from "../../site/sites";
@@ -54,8 +54,8 @@ test("links, open ports and the verbs follow the chosen ports", () => {
     expect(plan.workloads.campaigns[0]?.url).toContain(`:${ports["a"]?.[1]}/`);
     const placed = listPlacements(site).filter(({ role }) => role === "campaign");
     expect(placed.map((one) => one.ports.map(({ value }) => value))).toEqual([ports["a"], ports["b"]]);
-    const queried = withPlace(deploy(withNames(["a", "b"])), { stack: "", folder: "" }, state);
-    expect(queried.plan.workloads.campaigns.map(({ url }) => url)).toEqual(
+    const queried = outlineSite(withNames(["a", "b"]), () => false, state);
+    expect(queried?.plan.workloads.campaigns.map(({ url }) => url)).toEqual(
         plan.workloads.campaigns.map(({ url }) => url),
     );
 });
