@@ -4,6 +4,7 @@
 //   bin/index.js                        the program with OpenStack's classes, without the SDK, which sdk.js contains
 //   bin/api.js                          what other programs import; its types are in bin/types (npm run prepare)
 //   bin/start.js, bin/sdk.js            loaded before the program: the SDK as one file with V8's code cache
+//   bin/preload.js                      loaded before a program of the user's: compiles its TypeScript, and shortens its start
 //   bin/pulumi-mesos.js                 the command tree: all verbs with their options, without their code
 //   bin/verbs/*.js                      the code of the verbs; the tree loads only that of the verb that runs
 //   bin/engineRunner.js                 runs Pulumi on a stack, for toolchain/pulumi.mjs and the lab
@@ -89,6 +90,7 @@ const lazyVerbs = {
 export const bundles = {
     "bin/index.js": { entry: "index.ts", ...lean, external: ["@pulumi/pulumi", "@pulumi/pulumi/*"] },
     "bin/start.js": { entry: "toolchain/start/program.ts" },
+    "bin/preload.js": { entry: "toolchain/start/preload.ts" },
     "bin/sdk.js": { entry: "toolchain/start/sdk.ts", ...lean, external: ["typescript", "@npmcli/arborist"] },
     "bin/api.js": {
         entry: "api.ts",

@@ -31,4 +31,4 @@ export const renderProject = (name: string): string =>
 
 /** Runs the user's TypeScript. Pulumi's own loader would check the types in every run, which takes longer than the run. */
 export const renderProgramProject = (name: string, main: string): string =>
-    renderSettings(name, "--require tsx/cjs", main);
+    renderSettings(name, `--require ./${PACKAGE}/bin/preload.js`, main);

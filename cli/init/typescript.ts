@@ -18,9 +18,10 @@ export const PROGRAM_FILE = "index.ts";
 const tools = {
     "@types/jest": "^30.0.0",
     "@types/node": "^20.19.25",
+    esbuild: "^0.28.2",
     jest: "^30.2.0",
     "ts-jest": "^29.4.5",
-    tsx: "^4.20.6",
+
     typescript: "^5.9.3",
 };
 

@@ -41,6 +41,10 @@ const parts = {
     daily: () => runTyped("daily.ts"),
     tls: () => runTyped("tls.ts"),
     preview: async () => (await import("./preview.mjs")).preview(),
+    program: async () => {
+        await ensureBundle();
+        return runTyped("program.ts");
+    },
     scale: async () => (await import("./scale.mjs")).scale(),
     queries: async () => {
         process.env.PULUMI_MESOS_SSHD ??= await ensureSshd();

@@ -1,10 +1,26 @@
 /** The project as people install it: from a package and in a clone, in folders outside the checkout. */
-import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { folder, makeFolder, mesos, pack, root, run } from "./support/installed";
+import { folder, makeFolder, mesos, NEW_NODE, pack, root, run } from "./support/installed";
 
 let packed = "";
 beforeAll(() => void (packed = pack()));
+
+/** For plain `pulumi`, with a state of its own. @param tools a folder that comes first on the PATH */
+function listEngineVariables(name: string, tools = dirname(process.execPath)): string[] {
+    const findEngine = `import { ensureEngine } from "./toolchain/engine.mjs";
+        console.log((await ensureEngine({ needed: [] })).pulumi);`;
+    const engine = run(root, process.execPath, "--input-type=module", "-e", findEngine).trim();
+    return [
+        `PATH=${[tools, dirname(engine), process.env["PATH"]].join(delimiter)}`,
+        `PULUMI_HOME=${makeFolder(`${name}-home`)}`,
+        `PULUMI_BACKEND_URL=file://${makeFolder(`${name}-state`)}`,
+        `PULUMI_CONFIG_PASSPHRASE=${name}`,
+        // The test downloads nothing from Pulumi's servers.
+        "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION=true",
+        "PULUMI_SKIP_UPDATE_CHECK=true",
+    ];
+}
 
 test("the package holds no tests, sources or caches", () => {
     const files = run(folder, "tar", "tzf", packed).trim().split("\n");
@@ -51,18 +67,7 @@ test("in a clone, plain pulumi runs the program after the README's install step"
     const [, install = "false"] = /In a clone, `(.*?)` builds/.exec(readme) ?? [];
     run(clone, "sh", "-c", install);
 
-    const findEngine = `import { ensureEngine } from "./toolchain/engine.mjs";
-        console.log((await ensureEngine({ needed: [] })).pulumi);`;
-    const engine = run(root, process.execPath, "--input-type=module", "-e", findEngine).trim();
-    const variables = [
-        `PATH=${dirname(engine)}${delimiter}${process.env["PATH"] ?? ""}`,
-        `PULUMI_HOME=${makeFolder("clone-home")}`,
-        `PULUMI_BACKEND_URL=file://${makeFolder("clone-state")}`,
-        "PULUMI_CONFIG_PASSPHRASE=clone",
-        // The test downloads nothing from Pulumi's servers.
-        "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION=true",
-        "PULUMI_SKIP_UPDATE_CHECK=true",
-    ];
+    const variables = listEngineVariables("clone");
     // Without hosts and work, an up connects to nothing.
     const site = {
         cluster: "clone",
@@ -116,4 +121,69 @@ test("the package has every file that the plans of workloads name", () => {
     };
     for (const name of ["analysis", "builds", "dds", "workloads"])
         expect(mesos(site, "plan", "-s", copySite(name))).toContain("agent");
+});
+
+const { peerDependencies } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
+    peerDependencies: { "@pulumi/pulumi": string };
+};
+
+describe.each([peerDependencies["@pulumi/pulumi"].replace("^", ""), "latest"])("with Pulumi's SDK %s", (version) => {
+    const site = makeFolder(`sdk-${version}`);
+    const program = join(site, "index.ts");
+    const policies = "--policy-pack node_modules/pulumi-mesos/policy --policy-pack-config site-policy.json";
+    let variables: readonly string[] = [];
+    let written = "";
+    const install = (...args: readonly string[]): string =>
+        run(site, "env", ...variables, "npm", "install", "--ignore-scripts", ...args);
+    /** Without a network: the hosts' addresses are examples. */
+    const shell = (line: string, cwd = site): string =>
+        run(cwd, "env", ...variables, "unshare", "-rn", "sh", "-ec", `ip link set lo up; exec 2>&1; ${line}`);
+
+    beforeAll(() => {
+        const tools = makeFolder(`tools-${version}`);
+        if (version === "latest") run(tools, "npm", "install", "--prefix", tools, "--ignore-scripts", NEW_NODE);
+        variables = listEngineVariables(`sdk-${version}`, join(tools, "node_modules", ".bin"));
+        install("--save-exact", `@pulumi/pulumi@${version}`, packed);
+        shell("npx pulumi-mesos init new --language typescript --backups none --ci github");
+        install();
+        written = readFileSync(program, "utf8");
+    });
+    afterEach(() => writeFileSync(program, written));
+
+    test("the project that init writes has one copy of it, and passes its test, check and policies", () => {
+        expect(shell("npm ls --all --parseable @pulumi/pulumi").trim().split("\n")).toHaveLength(1);
+        expect(shell("npm test")).toMatch(/1 passed/);
+        expect(shell("npx pulumi-mesos check")).toMatch(/no errors/);
+        expect(shell(`npx pulumi-mesos preview ${policies}`)).toMatch(/new:agent-worker2[^]*Policies:/);
+    });
+
+    test("an error of the site fails the test with one message", () => {
+        writeFileSync(program, written.replace("192.0.2.11", "127.0.0.1"));
+        const output = shell("! npx jest");
+        expect(output.match(/has 1 error/g)).toHaveLength(1);
+        expect(output).not.toMatch(/timeout/i);
+    });
+
+    test("the loader keeps the lines of errors, and functions can still be serialized", () => {
+        appendFileSync(
+            program,
+            `import * as pulumi from "@pulumi/pulumi";
+            const greeting: string = "hello";
+            void pulumi.runtime.serializeFunction(() => greeting).then(({text}) => { throw new Error(text); });`,
+        );
+        const line = written.split("\n").length + 2;
+        expect(shell("! npx pulumi-mesos preview")).toMatch(new RegExp(`greeting: "hello"[^]*index\\.ts:${line}:`));
+    });
+
+    test("an inline program of the Automation API is previewed", () => {
+        cpSync(join(__dirname, "support", "inlineProgram.cjs"), join(site, "inline.cjs"));
+        expect(shell("timeout 300 node inline.cjs")).toContain("inline:master-m1");
+    });
+
+    test("a stack file is previewed beside it, with the SDK in our bundle", () => {
+        const plain = makeFolder(`sdk-${version}-file`);
+        symlinkSync(join(site, "node_modules"), join(plain, "node_modules"));
+        shell("npx pulumi-mesos init file --backups none", plain);
+        expect(shell("npx pulumi-mesos preview", plain)).toContain("agent-worker2");
+    });
 });

@@ -2,10 +2,8 @@
 import { copyFileSync, readFileSync, rmSync } from "node:fs";
 import { basename, delimiter, join } from "node:path";
 import { countRuns } from "../support/searches";
-import { makeFolder, pack, root, run } from "./support/installed";
+import { makeFolder, NEW_NODE, pack, root, run } from "./support/installed";
 
-/** npm 12 does not run on Node.js 20. */
-const NODE = `node-${process.platform === "darwin" && process.arch === "arm64" ? "bin-" : ""}${process.platform}-${process.arch}@24.24.0`;
 const readme = readFileSync(join(root, "README.md"), "utf8");
 
 const COMMIT = "git init -q; git add .; git -c user.name=a -c user.email=a@example.org commit -qm all";
@@ -24,7 +22,9 @@ describe.each(["12.2.3", "11.21.3", "10.9.11"].slice(0, countRuns(1)))("npm %s",
     const tools = makeFolder(`npm-${version}`);
     const path = [join(tools, "node_modules", ".bin"), process.env["PATH"]].join(delimiter);
     const shell = (cwd: string, line: string): string => run(cwd, "env", `PATH=${path}`, "sh", "-ec", line);
-    beforeAll(() => void run(tools, "npm", "install", "--prefix", tools, "--ignore-scripts", `npm@${version}`, NODE));
+    beforeAll(
+        () => void run(tools, "npm", "install", "--prefix", tools, "--ignore-scripts", `npm@${version}`, NEW_NODE),
+    );
 
     function expectInstalled(site: string, command = "false"): void {
         expect(shell(site, "npm --version").trim()).toBe(version);

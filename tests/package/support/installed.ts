@@ -41,6 +41,9 @@ export function makeFolder(name: string): string {
 /** @returns the path of the package */
 export const pack = (): string => packInto(folder);
 
+/** A package of npm. Neither npm 12 nor the newest SDK of Pulumi runs on Node.js 20. */
+export const NEW_NODE = `node-${process.platform === "darwin" && process.arch === "arm64" ? "bin-" : ""}${process.platform}-${process.arch}@24.24.0`;
+
 const checkMachine = 'import { checkMachine } from "./lab/hosts.mjs"; checkMachine();';
 export const canMakeHosts =
     spawnSync(process.execPath, ["--input-type=module", "-e", checkMachine], { cwd: root }).status === 0;
