@@ -34,7 +34,8 @@ async function deploy(laptop: Laptop, packed: string, options: readonly string[]
     const run: Run = (args) =>
         laptop.run([process.execPath, join(installed, "cli", "pulumi-mesos.mjs"), ...args], { cwd, env });
     npm(cwd, "install", "--prefix", cwd, packed);
-    await run(["init", "bench", "--backups", "none", ...options]);
+    // The fake hosts have cgroup v1, which the default distribution does not take.
+    await run(["init", "bench", "--backups", "none", "--system", "other", ...options]);
     npm(cwd, "install");
     bundle("tests/fakes/plugin.ts", join(installed, "bin", "plugin", "provider.js"));
     await run(["up", "--yes"]);
