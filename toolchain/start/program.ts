@@ -8,6 +8,7 @@
 import Module from "node:module";
 import { join } from "node:path";
 import { requireCached } from "./codeCache";
+import { lazily } from "./lazily";
 import { quiet } from "./quiet";
 import type * as Sdk from "./sdk";
 
@@ -51,15 +52,3 @@ loader._load = (request, parent, isMain) => {
         ? lazily(() => loadFromDisk(request, parent, isMain) as object)
         : loadFromDisk(request, parent, isMain);
 };
-
-/** A substitute that loads the module when one of its exports is first used. */
-function lazily(real: () => object): object {
-    return new Proxy(
-        {},
-        {
-            // The import helpers of compilers read this first. With true, they use the module unchanged.
-            get: (_, key): unknown => (key === "__esModule" ? true : Reflect.get(real(), key)),
-            has: (_, key) => Reflect.has(real(), key),
-        },
-    );
-}
