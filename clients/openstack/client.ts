@@ -20,6 +20,16 @@ export interface Server extends CloudResource {
     readonly fault?: { readonly message?: string };
 }
 
+/**
+ * A cloud with `reclaim_instance_interval` keeps a deleted server for that long. It is in no list and counts for no quota, but it answers
+ * by its id, and holds its ports and volumes.
+ */
+export const SOFT_DELETED = "SOFT_DELETED";
+
+/** Whether the answer for an id is a server that nobody has deleted. */
+export const isPresent = (server: Server | undefined): server is Server =>
+    server !== undefined && server.status !== SOFT_DELETED;
+
 export interface Flavor extends CloudResource {
     readonly vcpus: number;
     /** MiB. */
@@ -110,6 +120,8 @@ export interface OpenStack {
     /** Other properties stay as they are. */
     updateMetadata(serverId: string, metadata: Server["metadata"], removed: readonly string[]): Promise<void>;
     deleteServer(id: string): Promise<void>;
+    /** Ends a server that is {@link SOFT_DELETED} for good. */
+    forceDeleteServer(id: string): Promise<void>;
     deletePort(id: string): Promise<void>;
     /** @returns the ids of the volumes */
     listAttachedVolumes(serverId: string): Promise<string[]>;
@@ -278,6 +290,11 @@ export class HttpOpenStack implements OpenStack {
 
     public async deleteServer(id: string): Promise<void> {
         await this.api.requestIfExists("compute", `/servers/${id}`, { method: "DELETE" });
+    }
+
+    public async forceDeleteServer(id: string): Promise<void> {
+        const options = { method: "POST", body: { forceDelete: null } } as const;
+        await this.api.requestIfExists("compute", `/servers/${id}/action`, options);
     }
 
     public async deletePort(id: string): Promise<void> {

@@ -1,6 +1,7 @@
 /** What Nova says about virtual machines whose services do not answer. */
-import { HttpOpenStack, type OpenStack, type Server } from "../../clients/openstack/client";
+import { HttpOpenStack, type OpenStack, type Server, SOFT_DELETED } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
+import { adviseOnSoftDeleted } from "../../clients/openstack/deleteServer";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { cloudRef } from "../../provider/sdk/cloudRef";
 import { readMachines, readProjectIdentity } from "../../site/deployed/machines";
@@ -11,6 +12,8 @@ export interface MachineState {
     readonly status: string;
     /** Nova's reason for ERROR. */
     readonly fault?: string;
+    /** Of a server that is SOFT_DELETED, which cannot be found by its name. */
+    readonly id?: string;
 }
 
 /** By host. */
@@ -32,7 +35,8 @@ export const isRunning = ({ status }: MachineState): boolean =>
 export const describeMachine = (names: string, { status, fault }: MachineState): string =>
     `Nova reports ${names} as ${status}${fault === undefined ? "" : ` (${fault})`}`;
 
-export function adviseMachine(name: string, { status }: MachineState): string {
+export function adviseMachine(name: string, { status, id = name }: MachineState): string {
+    if (status === SOFT_DELETED) return adviseOnSoftDeleted(id);
     if (status === "DELETED") return "run `up --refresh`, or `restore` if most masters are lost";
     if (status === "ERROR") return "run `up`, which replaces failed machines";
     const verb = VERBS[status];
@@ -42,6 +46,7 @@ export function adviseMachine(name: string, { status }: MachineState): string {
 }
 
 function stateOf(server: Server | undefined): MachineState {
+    if (server?.status === SOFT_DELETED) return { status: server.status, id: server.id };
     const status = server?.status ?? "DELETED";
     return { status, fault: status === "ERROR" ? server?.fault?.message?.split("\n")[0]?.trim() : undefined };
 }

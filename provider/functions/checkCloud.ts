@@ -1,5 +1,12 @@
 /** Compares an OpenStack project with what the plan needs of it: quotas, flavors, and servers that exist already. */
-import type { Flavor, OpenStack, SecurityGroupRule, Server, Usage } from "../../clients/openstack/client";
+import {
+    type Flavor,
+    isPresent,
+    type OpenStack,
+    type SecurityGroupRule,
+    type Server,
+    type Usage,
+} from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
 import { adviseConsent } from "../../common/consent";
 import { type Lookup, lookUp } from "../../common/lookup";
@@ -141,7 +148,7 @@ async function findServers(api: OpenStack, args: CheckCloudArgs): Promise<{ serv
             if (recorded === undefined || servers.has(name)) return;
             const server = await lookUp(api.getServer(recorded.id));
             if (server.kind === "unknown") unanswered.push(name);
-            else if (server.value !== undefined) servers.set(name, server.value);
+            else if (isPresent(server.value)) servers.set(name, server.value);
         }),
     );
     return { servers, unanswered };

@@ -1,10 +1,10 @@
 /**
  * Removes what an interrupted run has created without recording it: a server on a port that the state has, or a port with an address
- * that is needed now. Only resources with the site's mark are removed.
+ * that is needed now. The same goes for a deleted server that Nova still keeps on the port. Only resources with the site's mark are removed.
  */
-import type { OpenStack } from "../../clients/openstack/client";
+import { type OpenStack, type Server, SOFT_DELETED } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
-import { deleteServerAndWait } from "../../clients/openstack/deleteServer";
+import { deleteServerAndWait, reclaimServer } from "../../clients/openstack/deleteServer";
 import { type Clock, realClock } from "../../common/clock";
 import { formatCommand } from "../../common/commandText";
 import { UserError } from "../../common/errors";
@@ -34,17 +34,20 @@ async function clearServers(
     clock: Clock,
 ): Promise<string[]> {
     const holder = (await api.getPort(port))?.device_id ?? "";
-    const marked = (await api.listServers(name)).filter(
-        (server) => server.name === name && server.metadata["pulumi-mesos-site"] === mark,
-    );
-    if (holder !== "" && !marked.some(({ id }) => id === holder))
-        throw new UserError(
-            `the port of ${name} is in use by the server ${holder}, which does not belong to this site`,
-        );
+    const isOwn = (server: Server): boolean => server.name === name && server.metadata["pulumi-mesos-site"] === mark;
+    const marked = (await api.listServers(name)).filter(isOwn);
+    if (holder !== "" && !marked.some(({ id }) => id === holder)) {
+        const unlisted = await api.getServer(holder);
+        if (unlisted?.status !== SOFT_DELETED || !isOwn(unlisted))
+            throw new UserError(
+                `the port of ${name} is in use by the server ${holder}, which does not belong to this site\n  fix: if nobody needs it, run \`openstack server delete --force ${holder}\`, then up again`,
+            );
+    }
     // A running server without this port was not left by an interrupted run.
     const leftovers = marked.filter(({ id, status }) => id === holder || status === "ERROR" || status === "BUILD");
     for (const { id } of leftovers)
         await deleteServerAndWait(api, id, `the server ${id}, left by an interrupted run,`, clock);
+    if (holder !== "") await reclaimServer(api, holder, `the former server of ${name}`, clock);
     return leftovers.map(({ id }) => `server ${id}`);
 }
 

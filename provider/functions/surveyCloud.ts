@@ -1,5 +1,5 @@
 /** Asks an OpenStack project, host by host, which machines it has lost and which it would refuse. */
-import type { Flavor, OpenStack, Server, Usage } from "../../clients/openstack/client";
+import { type Flavor, isPresent, type OpenStack, type Server, type Usage } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
 import { lookUp } from "../../common/lookup";
 import { siteMark } from "../../site/plan/cloudNames";
@@ -62,7 +62,7 @@ async function findLosses(api: OpenStack, args: SurveyArgs): Promise<Map<string,
     async function findLoss(host: SurveyedHost): Promise<HostFindings["loss"]> {
         const server = await lookUp(findServer(host));
         if (server.kind === "unknown") return undefined;
-        if (server.value === undefined) return { reason: "Nova has no such machine", hasFailed: false };
+        if (!isPresent(server.value)) return { reason: "Nova has no such machine", hasFailed: false };
         const fault = server.value.fault?.message?.split("\n")[0]?.trim() ?? "no reason given";
         return server.value.status === "ERROR" ? { reason: `Nova reports: ${fault}`, hasFailed: true } : undefined;
     }

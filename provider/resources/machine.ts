@@ -4,9 +4,9 @@
  * The keys are read from the console log, where cloud-init prints them: it comes through Nova, not through the network that the keys
  * protect. If the console shows none, the keys of the first contact are recorded, with a warning. No other key is accepted later.
  */
-import type { OpenStack, Server } from "../../clients/openstack/client";
+import { isPresent, type OpenStack, type Server, SOFT_DELETED } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
-import { deleteServerAndWait } from "../../clients/openstack/deleteServer";
+import { adviseOnSoftDeleted, deleteServerAndWait } from "../../clients/openstack/deleteServer";
 import { replaceHostKeys } from "../../clients/ssh/arguments";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { endWaitIfCancelled } from "../../common/cancellation";
@@ -250,17 +250,20 @@ export function machineType({ ssh, openstack, clock = realClock }: MachineDepend
         },
 
         async read(id, inputs, outputs, context) {
-            const { host } = parseInputs(inputs);
+            const { host, instance } = parseInputs(inputs);
             const server = await lookUp(findServer(parseInputs(inputs)));
             const status = server.kind === "known" ? server.value?.status : undefined;
+            const fix =
+                status === SOFT_DELETED
+                    ? adviseOnSoftDeleted(instance)
+                    : `make it active again, or leave it out with --exclude '**::${context.name.replace(/-machine$/, "-instance")}'`;
             if (status !== undefined && !READABLE_STATES.includes(status))
                 context.log(
                     "warning",
-                    `${host}: the OpenStack plugin cannot refresh an instance in the state ${status}\n` +
-                        `  fix: make it active again, or leave it out with --exclude '**::${context.name.replace(/-machine$/, "-instance")}'`,
+                    `${host}: the OpenStack plugin cannot refresh an instance in the state ${status}\n  fix: ${fix}`,
                 );
             const hostKeys = listHostKeys(outputs);
-            if (server.kind === "unknown" || server.value === undefined || hostKeys.length === 0)
+            if (server.kind === "unknown" || !isPresent(server.value) || hostKeys.length === 0)
                 return { id, inputs, outputs };
             const observed = await observeMachine(
                 ssh,

@@ -15,6 +15,8 @@ export interface Project {
     /** -1 for no limit. */
     instanceQuota: number;
     ramQuotaMiB: number;
+    /** Nova has a `reclaim_instance_interval`, which never passes. @default false */
+    defersDeletions?: boolean;
     /** What every server has printed. */
     console: string;
 }
@@ -34,8 +36,22 @@ export const createProject = (fields: Partial<Project> = {}): Project => ({
     ...fields,
 });
 
-export const usedRamMiB = ({ servers, flavors }: Project): number =>
-    servers.reduce((sum, { flavor }) => sum + (flavors.find(({ id }) => id === flavor?.id)?.ram ?? 1024), 0);
+/** Those that Nova lists, and counts for the quotas. */
+export const listLiveServers = ({ servers }: Project): Project["servers"] =>
+    servers.filter(({ status }) => status !== "SOFT_DELETED");
+
+export function removeServer(project: Project, id: string, isForced = project.defersDeletions !== true): void {
+    project.servers = project.servers.flatMap((server) => {
+        if (server.id !== id) return server;
+        return isForced ? [] : { ...server, status: "SOFT_DELETED" };
+    });
+}
+
+export const usedRamMiB = (project: Project): number =>
+    listLiveServers(project).reduce(
+        (sum, { flavor }) => sum + (project.flavors.find(({ id }) => id === flavor?.id)?.ram ?? 1024),
+        0,
+    );
 
 const answer = <T>(value: T): Promise<T> => Promise.resolve(value);
 const none = () => answer([]);
@@ -53,7 +69,7 @@ export function connectOpenStack(project = createProject(), replaced: Partial<ap
         getProject: () => answer(project.identity),
         listFlavors: () => answer(project.flavors),
         // Unlike the other services, Nova also finds a part of a name.
-        listServers: (part = "") => answer(project.servers.filter(({ name }) => name.includes(part))),
+        listServers: (part = "") => answer(listLiveServers(project).filter(({ name }) => name.includes(part))),
         getServer: (id) => answer(project.servers.find((server) => server.id === id)),
         getConsoleOutput: () => answer(project.console),
         listResources: (kind, name) =>
@@ -64,11 +80,12 @@ export function connectOpenStack(project = createProject(), replaced: Partial<ap
         listVolumes: none,
         listPorts: (name) => named(listPorts(), name),
         getPort: (id) => answer(listPorts().find((port) => port.id === id)),
-        deleteServer: (id) => answer(void (project.servers = project.servers.filter((server) => server.id !== id))),
+        deleteServer: (id) => answer(removeServer(project, id)),
+        forceDeleteServer: (id) => answer(removeServer(project, id, true)),
         deletePort: (id) => answer(void (project.ports = project.ports.filter((port) => port.id !== id))),
         getUsage: () =>
             answer({
-                instances: { limit: project.instanceQuota, used: project.servers.length },
+                instances: { limit: project.instanceQuota, used: listLiveServers(project).length },
                 ramMiB: { limit: project.ramQuotaMiB, used: usedRamMiB(project) },
             }),
         listNetworkExtensions: none,

@@ -167,6 +167,25 @@ describe("the cloud", () => {
         },
     );
 
+    test("on a cloud that defers deletions, successors get the ports of the deleted machines", async () => {
+        const { world } = simulation;
+        world.defersDeletions = true;
+        changeServer("w2", { status: "ERROR" });
+        const outcome = await simulation.up(declareSite({ heads: large }));
+        expect(outcome).toMatchObject({ errors: [], fewest: { zookeeper: 2, mesosMaster: 2 } });
+        expect(listDeleted(outcome).sort()).toEqual(["m1", "m2", "m3", "w2"]);
+        expect(world.servers.map(({ status }) => status)).toEqual(Array(6).fill("ACTIVE"));
+    });
+
+    test("if such a cloud forbids forced deletions, the error names the state, and up goes on after the reclaim", async () => {
+        const { world } = simulation;
+        world.defersDeletions = true;
+        const { errors } = await simulation.up(declareSite({ heads: large }), {}, failing(/force/i));
+        expect(errors[0]).toMatch(/former server of m1 is SOFT_DELETED.*\n {2}fix: .*server delete --force server-/);
+        world.servers = world.servers.filter(({ status }) => status === "ACTIVE");
+        expect((await simulation.up(declareSite({ heads: large }))).errors).toEqual([]);
+    });
+
     test("a project that is over its quota keeps its machines", async () => {
         simulation.world.ramQuotaMiB = 6 * 1024 - 1;
         expect(await simulation.up(site, instancesOf("w1"))).toMatchObject(refused(/over its quota/));

@@ -1,4 +1,5 @@
 /** Compares the OpenStack projects in a state with the declared ones. Only the declared ones are asked. */
+import { isPresent } from "../../../clients/openstack/client";
 import type { RecordedResource } from "../../../clients/pulumiState";
 import { asObject, asString } from "../../../common/json";
 import { cloudRef } from "../../../provider/sdk/cloudRef";
@@ -45,7 +46,7 @@ export async function surveyCloud(site: RescueSite, resources: Resources, connec
         for (const [host, { id }] of isRecorded ? readMachines(own) : []) {
             const isUnlisted =
                 !survey.ids.has(id) && instances.some((one) => one.host === host && one.project === project.name);
-            if (isUnlisted && (await api.getServer(id)) !== undefined) survey.ids.add(id);
+            if (isUnlisted && isPresent(await api.getServer(id))) survey.ids.add(id);
         }
         if (instances.some((instance) => instance.project === project.name && instance.dataVolume !== undefined))
             for (const { id } of await api.listVolumes()) survey.ids.add(id);

@@ -71,6 +71,7 @@ function instanceType(world: World, requests: Requests): ResourceType {
                 const flavor = world.flavors.find((one) => one.name === inputs["flavorName"]);
                 if (flavor === undefined || usedRamMiB(world) + flavor.ram > world.ramQuotaMiB)
                     throw new Error(`Nova refuses ${name}`);
+                if (world.servers.some((server) => server.port === port)) throw new Error(`${port} is still in use`);
                 world.servers.push({ id, name, status: "ACTIVE", metadata, flavor: { id: flavor.id }, port });
             };
             await requests.send(`cloud: create ${name}`, boot, failCloud, true);

@@ -9,7 +9,7 @@ import type { HostRequest, Observation } from "../../../provider/host/inspect";
 import type { Clients } from "../../../provider/rollout/tiers";
 import { agentService, hostConfig, observation, readHostRequest } from "../../fakes/host";
 import { createAgent, FakeMesos, type MesosAgent } from "../../fakes/mesos/mesos";
-import { connectOpenStack, createProject, type Project } from "../../fakes/openstack";
+import { connectOpenStack, createProject, listLiveServers, type Project, removeServer } from "../../fakes/openstack";
 import { marathonVolumeId, resourcesWithVolume } from "../../fakes/volumes";
 import { type Fault, isSilent, type Requests } from "./requests";
 
@@ -79,7 +79,7 @@ export function deleteServer(world: World, id: string): void {
     const host = world.servers.find((server) => server.id === id)?.name;
     if (host === undefined) return;
     endAgent(world, host);
-    world.servers = world.servers.filter((server) => server.id !== id);
+    removeServer(world, id);
     world.services[host] = {};
     world.dead = world.dead.filter((name) => name !== host);
 }
@@ -92,7 +92,9 @@ export function connectCloud(world: World, requests: Requests): OpenStack {
     const cloud = connectOpenStack(world, {
         listServers: (part = "") =>
             Promise.resolve(
-                world.servers.filter(({ name }) => name.includes(part) && world.unlisted?.includes(name) !== true),
+                listLiveServers(world).filter(
+                    ({ name }) => name.includes(part) && world.unlisted?.includes(name) !== true,
+                ),
             ),
         deleteServer: (id) => Promise.resolve(deleteServer(world, id)),
     });

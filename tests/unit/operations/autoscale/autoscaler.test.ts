@@ -26,7 +26,7 @@ class Simulation {
     public unread: string[] = [];
     public coreLimit = 100;
     /** Nova's status of the machines that are not active. */
-    public readonly faults = new Map<string, "ERROR" | "DELETED">();
+    public readonly faults = new Map<string, "ERROR" | "DELETED" | "SOFT_DELETED">();
     public readonly project = createProject({
         flavors: [{ id: "f", name: "f", vcpus: 2, ram: 4096 }],
         zones: ["a", "b", "c"],
@@ -263,7 +263,7 @@ describe("a busy machine whose agent is away", () => {
         return site;
     };
 
-    test.each(["DELETED", "ERROR"] as const)("frees its slot if Nova has it as %s", async (fault) => {
+    test.each(["DELETED", "SOFT_DELETED", "ERROR"] as const)("frees its slot if Nova has it as %s", async (fault) => {
         const site = prepare();
         site.faults.set("vm1", fault);
         expect(await site.runAfter(0)).toEqual(["remove vm1"]);

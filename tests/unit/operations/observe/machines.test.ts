@@ -50,6 +50,13 @@ test("nor does a list that leaves them out", async () => {
     expect(Object.fromEntries(states)).toEqual({ vm1: { status: "SHUTOFF" } });
 });
 
+test("the advice for a deleted machine that Nova still keeps has its id, because its name finds nothing", async () => {
+    const getServer = (id: string) => Promise.resolve({ id, name: "", status: "SOFT_DELETED", metadata: {} });
+    const answer = makeAnswer({ kind: "agent", name: "vm2", summary: "", reasons: [] });
+    const { reasons } = addMachineStates(answer, await read("ours", undefined, getServer));
+    expect(reasons.at(-1)?.fix).toMatch(/server restore id-vm2.*server delete --force id-vm2/);
+});
+
 test("why gives the command for a stopped machine instead of advice about its network", () => {
     const answer = makeAnswer({
         kind: "agent",
