@@ -6,6 +6,7 @@ import { endSshCommands } from "../clients/ssh/ssh";
 import { zookeeperClient } from "../clients/zookeeper/client";
 import { rootClient } from "../clients/zookeeper/root";
 import { checkCloud, serverFault } from "./functions/checkCloud";
+import { checkHosts } from "./functions/checkHosts";
 import { checkImages } from "./functions/checkImages";
 import { checkLostWork } from "./functions/checkLostWork";
 import { checkPackages } from "./functions/checkPackages";
@@ -30,6 +31,7 @@ import { generatedSecretType } from "./resources/generatedSecret";
 import { hostConfigType } from "./resources/hostConfig";
 import { lookupType } from "./resources/lookup";
 import { machineType } from "./resources/machine";
+import { PresentServers } from "./resources/presentServers";
 import { createServiceTypes } from "./resources/serviceTypes";
 import { workDataType } from "./resources/workData";
 import { zookeeperOwnerType } from "./resources/zookeeperOwner";
@@ -42,6 +44,7 @@ import { liveVolumeSources } from "./volumes/inventory";
 declare const PULUMI_MESOS_VERSION: string;
 
 const connections = new Connections();
+const presentServers = new PresentServers();
 const simulator = new InstallationSimulator(sessionSsh);
 const clients = { ...createLiveClients(sessionSsh, connections), simulator };
 
@@ -77,11 +80,12 @@ async function startPlugin(): Promise<void> {
                 WorkData: workDataType({ ssh: sessionSsh, connectMarathon: (one) => connections.connectMarathon(one) }),
                 ZooKeeperOwner: zookeeperOwnerType(zookeeperClient),
                 ZooKeeperRoot: zookeeperRootType(rootClient),
-                ...createServiceTypes(connections),
+                ...createServiceTypes(connections, presentServers),
             },
         ),
         functions: {
             checkCloud: checkCloud(openSession),
+            checkHosts: checkHosts(sessionSsh),
             checkImages: checkImages(sessionSsh),
             checkLostWork: checkLostWork(readServiceStatus),
             checkPackages: checkPackages(simulator),
@@ -89,6 +93,7 @@ async function startPlugin(): Promise<void> {
             checkVolumes: checkVolumes(liveVolumeSources),
             clearLeftovers: clearLeftovers(openSession),
             listRefreshed,
+            noteServer: presentServers.noteServer,
             readRoom: readRoom(readServiceStatus),
             serverFault: serverFault(openSession),
             surveyCloud: surveyCloud(openSession),

@@ -247,10 +247,11 @@ export class ProviderServer {
     private async diff(request: rpc.DiffRequest, log: ResourceLog): Promise<rpc.DiffResponse> {
         const before = decodeStruct(request.getOldInputs()).value;
         const after = decodeStruct(request.getNews()).value;
-        const context = createContext(request, log, request.getOlds());
+        const context = { ...createContext(request, log, request.getOlds()), id: request.getId() };
         const type = this.typeOf(request);
-        const declared = type.diff(before, after, { ...context, id: request.getId() });
-        const outside = declared.changes.length === 0 ? await type.findOutsideChanges?.(after, context) : undefined;
+        const declared = type.diff(before, after, context);
+        const outside =
+            declared.changes.length === 0 ? await type.findOutsideChanges?.(after, context, before) : undefined;
         const { changes, replaces = [], deleteBeforeReplace = false } = outside ?? declared;
         const response = new rpc.DiffResponse();
         const { DiffChanges } = rpc.DiffResponse;

@@ -1,15 +1,17 @@
-"""Reads what of a host's system can keep a service from working: cgroups, mounts, its own name, SELinux and firewalls.
+"""Reads what of a host's system can keep a service from working: cgroups, mounts, addresses, SELinux and firewalls.
 
-It changes nothing. Request and answer are `SystemRequest` and `SystemState` of provider/host/system.ts.
+It changes nothing. Request and answer of `inspect_system` are `SystemRequest` and `SystemState` of
+provider/host/system.ts.
 """
 
+import glob
 import os
 import re
 import shutil
 import socket
 from typing import Any, Dict, List, Optional
 
-from host_base import read_bytes, run
+from host_base import STATE, read_bytes, run
 
 
 def read_words(path: str) -> List[List[str]]:
@@ -49,6 +51,33 @@ def is_local(address: str) -> bool:
         except OSError:
             return False
     return True
+
+
+def list_addresses() -> List[str]:
+    """The IPv4 addresses of the host's interfaces, without those of loopback. Not every host has the command `ip`."""
+    text = (read_bytes("/proc/net/fib_trie") or b"").decode()
+    return sorted({one for one in re.findall(r"([\d.]+)\s+/32 host LOCAL", text) if not one.startswith("127.")})
+
+
+def read_addresses(own: Optional[str]) -> Dict[str, Any]:
+    return {"all": list_addresses(), "lacksOwn": own is not None and not is_local(own)}
+
+
+def identify_machine(own_address: Optional[str]) -> Dict[str, Any]:
+    """`id` is the same at each address of a running machine. It lasts until the next boot.
+
+    Clones of an image can share /etc/machine-id and the SSH keys, so these tell nothing. Containers share their
+    kernel's boot id, and differ in their network namespace. Clones of a running machine share both, and differ in
+    their network cards.
+    """
+    cards = sorted(glob.glob("/sys/class/net/*/device"))
+    paths = ["/proc/sys/kernel/random/boot_id"] + [os.path.dirname(card) + "/address" for card in cards]
+    boot, *hardware = [(read_bytes(path) or b"").decode().strip() for path in paths]
+    return {
+        "id": " ".join([boot, os.readlink("/proc/self/ns/net"), *hardware]) if boot else None,
+        "isSetUp": os.path.exists(STATE),
+        "addresses": read_addresses(own_address),
+    }
 
 
 def resolve_own_name(name: str) -> Dict[str, Any]:
@@ -144,6 +173,7 @@ def inspect_system(request: Dict[str, Any]) -> Dict[str, Any]:
         "absent": find_absent(request.get("prerequisites", [])),
         "lacksCurl": bool(request.get("curl")) and shutil.which("curl") is None,
         "ownName": resolve_own_name(name) if name else None,
+        "addresses": read_addresses(request.get("ownAddress")),
         "haproxyPolicy": read_haproxy_policy(directory) if directory else None,
         "openPorts": read_firewalld() if request.get("firewall") else None,
         "ufwPorts": read_ufw() if request.get("firewall") else None,

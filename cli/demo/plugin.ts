@@ -12,12 +12,14 @@ const server = new ProviderServer({
     types: createSimulatedTypes(),
     // The simulated agents have no volumes, reach no registry, and can install every package.
     functions: {
+        checkHosts: () => Promise.resolve({}),
         checkImages: () => Promise.resolve({}),
         checkLostWork: () => Promise.resolve({}),
         checkPackages: () => Promise.resolve({}),
         checkRemovals: () => Promise.resolve({}),
         checkVolumes: () => Promise.resolve({}),
         listRefreshed: () => Promise.resolve({}),
+        noteServer: () => Promise.resolve({}),
     },
     onConfigure: () => undefined,
     onCancel: () => undefined,

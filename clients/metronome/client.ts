@@ -76,6 +76,11 @@ export class MetronomeClient {
         return asObject(await this.http.tryGet("/info", timeoutMs));
     }
 
+    /** Asks each server once. @returns whether one answers, and accepts the login */
+    public async isServing(timeoutMs: number): Promise<boolean> {
+        return (await this.http.tryGet("/v1/jobs", timeoutMs)) !== undefined;
+    }
+
     public async listJobsWithSchedules(): Promise<JsonObject[]> {
         return objectsIn(await this.request("reading the jobs", "GET", "/v1/jobs?embed=schedules"));
     }

@@ -67,21 +67,34 @@ function lacksPackageFile(services: readonly HostSpec[], deployed: readonly Reco
 }
 
 /**
- * What the run installs on the hosts that can be asked now. The plugin asks the others when their tier begins.
  * @param failed hosts whose virtual machine has failed
+ * @returns a function that gives the connection to a host before the run; undefined if it, or its bastion, is yet to be created
  */
-export function listInstallations({ plan, setup, recorded }: PlannedRun, failed: readonly string[]): Installation[] {
-    const packages = new DeployedPackages(recorded);
+export function connectBeforeRun(
+    { plan, recorded }: PlannedRun,
+    failed: readonly string[],
+): (planned: Pick<HostSpec, "host" | "connection">) => Connection | undefined {
     const machines = new Set(plan.instances.map(({ host }) => host));
     const replaced = findReplacedMachines(recorded, plan.openstack, failed);
-    const prepared = new Set(setup.map(({ host }) => host));
     const deployed = groupRecords(recorded);
-    const findConnection = ({ host, connection }: Installation): Connection | undefined => {
+    return ({ host, connection }) => {
         if (!machines.has(host) && !machines.has(connection.jump?.host ?? "")) return connection;
         const known = asObject(deployed.get(host)?.[0]?.inputs?.["connection"]);
         if (typeof known["address"] !== "string" || replaced.has(host)) return undefined;
         return completeConnection(host, connection, known as unknown as Connection, machines);
     };
+}
+
+/**
+ * What the run installs on the hosts that can be asked now. The plugin asks the others when their tier begins.
+ * @param failed hosts whose virtual machine has failed
+ */
+export function listInstallations(run: PlannedRun, failed: readonly string[]): Installation[] {
+    const { plan, setup, recorded } = run;
+    const packages = new DeployedPackages(recorded);
+    const prepared = new Set(setup.map(({ host }) => host));
+    const deployed = groupRecords(recorded);
+    const findConnection = connectBeforeRun(run, failed);
     return [...groupBy(listServices(plan), ({ host }) => host)].flatMap(([host, services]) => {
         const records = deployed.get(host) ?? [];
         const isComplete = (spec: HostSpec): boolean =>

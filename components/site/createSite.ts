@@ -10,6 +10,7 @@ import { routeToScheduler } from "../../site/plan/routes";
 import { planWorkData } from "../../site/plan/workData";
 import { readMembers, reviewMembers } from "../autoscale/members";
 import type { SiteCloud } from "../openstack";
+import { guardHosts } from "../shared/hostGuard";
 import { warnAboutLostWork } from "../shared/lostWork";
 import { hasEngine } from "../shared/ownState";
 import { guardPackages } from "../shared/packageGuard";
@@ -28,6 +29,7 @@ import { readRecorded, stateOf } from "../shared/stackState";
 import { guardVolumes } from "../shared/volumeGuard";
 import { checkIdentity } from "./identity";
 import { MissingAddresses } from "./missingAddresses";
+import { notePresentServers } from "./presentServers";
 import { type Layout, type PreparedSite, Site } from "./site";
 
 type Plans = Pick<PreparedSite, "site" | "plan" | "work" | "setup">;
@@ -138,9 +140,14 @@ function registerSite(
         void pulumi.log.debug(encodeFact({ kind: "consents", consents: parseConsents(run.plan.confirm) }));
     const data = planWorkData(run.site, run.plan);
     const checkRemovals = guardRemovals(run, layout.owner, guardVolumes(draft.plan, data, layout.owner));
-    const checkVolumes = guardPackages(run, layout.owner, warnAboutLostWork(run, layout.owner, checkRemovals));
+    const checkVolumes = guardHosts(
+        run,
+        layout.owner,
+        guardPackages(run, layout.owner, warnAboutLostWork(run, layout.owner, checkRemovals)),
+    );
     const cloud = openCloud(draft, layout, checkVolumes);
-    const register = (plans: Plans): Site => new Site({ ...plans, cloud, checkVolumes, missing }, layout);
+    const register = (plans: Plans): Site =>
+        notePresentServers(new Site({ ...plans, cloud, checkVolumes, missing }, layout), layout.owner);
     if (cloud === undefined || !isWaiting) return register(draft);
     layout.releaseOwner?.();
     return cloud

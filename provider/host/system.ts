@@ -1,4 +1,5 @@
 /** What the preflight asks about a host's system, and the answer of `host_system.py`. */
+import { isIPv4 } from "node:net";
 import { listControllers } from "../../clients/mesos/cgroups";
 import { readFlags } from "../../site/change/plannedFlags";
 import { isDnsName } from "../../site/plan/addresses";
@@ -14,8 +15,17 @@ export interface SystemRequest {
     readonly prerequisites: readonly string[];
     /** The host's `address`, if that is a DNS name. */
     readonly ownName: string | undefined;
+    /** The same, if it is an IP address on which the service listens. */
+    readonly ownAddress: string | undefined;
     readonly haproxyDirectory: string | undefined;
     readonly firewall: boolean;
+}
+
+export interface HostAddresses {
+    /** IPv4, without loopback. */
+    readonly all: readonly string[];
+    /** Nothing can listen on the address that was asked for. */
+    readonly lacksOwn: boolean;
 }
 
 /** `null` stands for what was not asked, or does not apply to the host. */
@@ -40,6 +50,7 @@ export interface SystemState {
         /** An interface of the host has `address`. */
         readonly isLocal: boolean;
     } | null;
+    readonly addresses?: HostAddresses;
     /** What an enforcing SELinux allows HAProxy. */
     readonly haproxyPolicy: { readonly mayUsePorts: boolean; readonly mayReadFiles: boolean } | null;
     /** What a running firewalld opens, e.g. "22/tcp" or "31000-32000/tcp". */
@@ -65,8 +76,15 @@ export function listNeededControllers(config: HostConfigInputs, cgroup = config.
     return cgroup === "any" || launcher !== "linux" ? [] : listControllers(cgroup, isolation.split(","));
 }
 
+/** These services listen on the host's `address` alone, as masters and agents do. */
+export const boundKinds: readonly string[] = ["zookeeper", "nameServer", "monitoring", "nodeExporter"];
+
+export const bindsAddress = (kind: string): boolean => [...boundKinds, "mesosMaster", "mesosAgent"].includes(kind);
+
 export function buildSystemRequest(config: HostConfigInputs): SystemRequest {
     const { service, connection, preflight, volume } = config;
+    // The connection to a virtual machine may have its floating address.
+    const isBound = config.machine === undefined && bindsAddress(service.kind) && isIPv4(connection.address);
     const disks = service.kind === "mesosAgent" ? (service.resources.disks ?? []) : [];
     return {
         cgroups: preflight.cgroup !== "any",
@@ -75,6 +93,7 @@ export function buildSystemRequest(config: HostConfigInputs): SystemRequest {
         curl: service.kind === "mesosAgent",
         prerequisites: Object.keys(preflight.prerequisites ?? {}),
         ownName: isDnsName(connection.address) ? connection.address : undefined,
+        ownAddress: isBound ? connection.address : undefined,
         haproxyDirectory: service.kind === "loadBalancer" ? HAPROXY_DIR : undefined,
         firewall: (preflight.ports ?? []).length > 0,
     };

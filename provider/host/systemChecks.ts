@@ -3,7 +3,7 @@ import { containsRanges, mergeRanges, type NumberRange } from "../../common/rang
 import { HAPROXY_DIR } from "../../site/plan/paths";
 import type { HostConfigInputs } from "./config";
 import { missingArtifacts, missingPackages, type Observation } from "./inspect";
-import { abortsOnV1, listNeededControllers } from "./system";
+import { abortsOnV1, boundKinds, type HostAddresses, listNeededControllers } from "./system";
 
 /** From systemd's NEWS: the first version that boots with cgroup v1 only if it is forced to, and the first that cannot. */
 const [FORCES_V1, LACKS_V1] = [256, 258];
@@ -68,16 +68,30 @@ function checkMesosAddress({ service, connection }: HostConfigInputs, { system }
     ];
 }
 
+export const describeLackedAddress = (address: string, { all }: HostAddresses): string =>
+    `no interface of the host has its address ${address}${all.length === 0 ? "" : ` (it has ${all.join(", ")})`}`;
+
+export const ADDRESS_FIX = "write an interface's address as `address`, and one that only SSH uses as `ssh.address`";
+
+function checkOwnAddress({ connection }: HostConfigInputs, { system }: Observation): string[] {
+    if (system?.addresses?.lacksOwn !== true) return [];
+    return [
+        `${describeLackedAddress(connection.address, system.addresses)}, so the service cannot listen there; ${ADDRESS_FIX}`,
+    ];
+}
+
 export function findSystemFaults(config: HostConfigInputs, seen: Observation): string[] {
     const disks = (seen.system?.unmounted ?? []).map(
         (path) =>
             `nothing is mounted on ${path}, so the agent does not start; mount the disk, for example in the pool's \`setup\`, or give it \`type: path\``,
     );
-    return [...checkCgroups(config, seen), ...checkMesosAddress(config, seen), ...disks];
+    return [
+        ...checkCgroups(config, seen),
+        ...checkMesosAddress(config, seen),
+        ...checkOwnAddress(config, seen),
+        ...disks,
+    ];
 }
-
-/** These services listen on the host's `address` alone. */
-const boundKinds: readonly string[] = ["zookeeper", "nameServer", "monitoring", "nodeExporter"];
 
 function checkLoopbackName({ service, connection }: HostConfigInputs, { system }: Observation): string[] {
     const first = system?.ownName?.first;

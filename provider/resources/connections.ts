@@ -13,10 +13,11 @@ import { formatCommand } from "../../common/commandText";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UserError } from "../../common/errors";
 import { omitUndefined } from "../../common/json";
+import { SharedReads } from "../../common/sharedReads";
 import type { Path, Properties } from "../wire";
 import { type LiveAgent, readLiveAgents } from "./liveAgents";
-import type { MarathonConnection, MarathonDependencies, ServerInputs } from "./marathonServer";
-import type { MastersInputs, OperatorDependencies } from "./mesosOperator";
+import { type MarathonConnection, type MarathonDependencies, parseServer, type ServerInputs } from "./marathonServer";
+import { type MastersInputs, mastersOf, type OperatorDependencies } from "./mesosOperator";
 import type { MetronomeDependencies } from "./metronome";
 import { MetronomePreview } from "./metronomePreview";
 
@@ -26,6 +27,7 @@ const RUN_TIMEOUT_MS = 600_000;
 /** A preview works without the masters and Metronome, so it does not wait long for them. */
 const AGENTS_TIMEOUT_MS = 5000;
 const JOBS_TIMEOUT_MS = 5000;
+const PROBE_TIMEOUT_MS = 5000;
 
 export interface Timeouts {
     readonly http?: HttpTimeouts;
@@ -80,6 +82,7 @@ export class Connections implements Dependencies {
     private readonly metronomes = new Map<string, MetronomeClient>();
     private readonly metronomePreviews = new Map<string, MetronomePreview>();
     private readonly operators = new Map<string, OperatorApi>();
+    private readonly probes = new SharedReads<boolean>();
     private readonly liveAgents = new Map<string, Promise<readonly LiveAgent[] | undefined>>();
 
     public constructor(
@@ -182,6 +185,20 @@ export class Connections implements Dependencies {
         const key = JSON.stringify([masters, operator, tls, route]);
         return getOrCreate(this.operators, key, () => new HttpMesosClient(masters, operator, { route, tls }));
     };
+
+    /** Whether a server answers now, and accepts the login. It does not wait for a leader. @param access inputs of a resource */
+    public isServing(name: ServerName, access: Properties): Promise<boolean> {
+        const [server, masters] = [parseServer(access["server"]), mastersOf(access)];
+        const probe = async (): Promise<boolean> => {
+            if (name === "metronome") return this.connectMetronome(server).isServing(PROBE_TIMEOUT_MS);
+            const answer =
+                name === "marathon"
+                    ? this.connectMarathon(server).client.http.tryGet("/v2/info", PROBE_TIMEOUT_MS)
+                    : this.connectMasters(masters).callOperatorApi("GET_VERSION", {});
+            return (await answer) !== undefined;
+        };
+        return this.probes.read(JSON.stringify([name, server, masters]), () => probe().catch(() => false));
+    }
 
     public readLiveAgents(inputs: MastersInputs): Promise<readonly LiveAgent[] | undefined> {
         return getOrCreate(this.liveAgents, JSON.stringify(inputs.masters), () =>

@@ -10,6 +10,7 @@ import { findAgentCause } from "../../site/change/volumes/risks";
 import { hasServed } from "../../site/deployed/established";
 import { placeOf } from "../../site/plan/hostSpec";
 import type { TurnFact } from "../facts";
+import { listOtherConnections } from "../functions/checkHosts";
 import { noteRefreshed } from "../functions/listRefreshed";
 import { hasConsent } from "../gate/consent";
 import type { EmptyQuorumGate } from "../gate/emptyQuorum";
@@ -37,6 +38,7 @@ import type { ReadStatus } from "../host/lostWork";
 import { readObservedInputs } from "../host/observedInputs";
 import { findPreflightFaults } from "../host/preflight";
 import type { Request } from "../rollout/batch";
+import { PresentAccess } from "../rollout/presentAccess";
 import { isRemedy } from "../rollout/remedy";
 import { describeRestarts, joinPreview, type ObservedService, type Strategy } from "../rollout/strategy";
 import type { Tier } from "../rollout/tier";
@@ -86,6 +88,7 @@ export function hostConfigType(dependencies: HostConfigDependencies, readStatus?
 
     /** Where they run. */
     const places = new Set<string>();
+    const access = new PresentAccess();
     /** In a review: why the refresh could not read a registered host, by URN. */
     const failures = new Map<string, unknown>();
     const createRequest = (config: HostConfigInputs, context: Context): Omit<Request, "kind"> => ({
@@ -223,6 +226,7 @@ export function hostConfigType(dependencies: HostConfigDependencies, readStatus?
         async check(inputs, previous, context) {
             const config = parseHostConfig(inputs);
             declared.set(context.urn, idOf(config));
+            access.note(config);
             if (config.machine === undefined) places.add(describePlace(config));
             dependencies.tier(config).noteDeclared(config);
             dependencies.startGate(config).noteDeclared(config);
@@ -336,9 +340,15 @@ export function hostConfigType(dependencies: HostConfigDependencies, readStatus?
         async delete(id, inputs, _outputs, context): Promise<void> {
             // After `--replace`, the old resource is the same service as the new one, even if a later run deletes it.
             if (declared.get(context.urn) === id) return;
-            const config = parseHostConfig(inputs);
-            // Released versions recorded a renamed host under both names.
-            if (config.machine === undefined && places.has(describePlace(config))) {
+            const recorded = parseHostConfig(inputs);
+            const comesBack = gate.listReplaced(recorded).length > 0;
+            const config = access.update(recorded, comesBack);
+            // Released versions recorded a renamed host under both names, and a machine under each of its addresses.
+            const connections = [config.connection, ...listOtherConnections(config)];
+            if (
+                config.machine === undefined &&
+                connections.some((connection) => places.has(describePlace({ ...config, connection })))
+            ) {
                 context.log(
                     "warning",
                     `${config.host}: its service stays, because it is declared under another name; run up --refresh`,
@@ -349,7 +359,7 @@ export function hostConfigType(dependencies: HostConfigDependencies, readStatus?
             await dependencies.tier(config).submit({
                 ...createRequest(config, context),
                 kind: "remove",
-                comesBack: gate.listReplaced(config).length > 0,
+                comesBack,
             });
         },
     };

@@ -5,6 +5,7 @@ import { isResident } from "../../clients/marathon/definitions/defaults";
 import type { OperatorApi } from "../../clients/mesos/client";
 import { listMarathonVolumes, listOrphans } from "../../clients/mesos/orphans";
 import { adviseConsent, type Effect } from "../../common/consent";
+import { UserError } from "../../common/errors";
 import { asObject, asString, formatValue, objectsIn } from "../../common/json";
 import { lookUp } from "../../common/lookup";
 import { listItemVolumes } from "../../site/change/volumes/deployment";
@@ -17,8 +18,8 @@ import { type CheckFailure, checkThat, refuseUnless, type Context, type Resource
 const isConfirmed = ({ cluster, confirmed }: Partial<Properties>, id: string, effect: Effect = "volumes"): boolean =>
     (cluster === undefined && confirmed === true) || hasConsent({ cluster: asString(cluster) }, effect, id);
 
-const formatConfirmation = ({ cluster }: Properties, id: string): string =>
-    cluster === undefined ? "set `confirmed`" : adviseConsent(formatValue(cluster), "volumes", id);
+const formatConfirmation = ({ cluster }: Properties, id: string, effect: Effect = "volumes"): string =>
+    cluster === undefined ? "set `confirmed`" : adviseConsent(formatValue(cluster), effect, id);
 
 /** Refuses a change for which Marathon must delete an app with its volumes, unless it is confirmed. */
 export function checkVolumeLoss(previous: Properties, wanted: Properties, definition: App): CheckFailure[] {
@@ -61,6 +62,16 @@ export function withDeletionCheck(type: ResourceType): ResourceType {
             await type.delete(id, inputs, outputs, context);
         },
     };
+}
+
+/** For an app or pod that would be created on another server. @throws {UserError} if it has volumes, unless that is confirmed */
+export function requireEmptyVolumesAllowed(inputs: Properties, cause: string): void {
+    const definition = asObject(inputs["definition"]);
+    const id = asString(definition["id"]);
+    if (!isResident(definition) || isConfirmed(inputs, id, "empty")) return;
+    throw new UserError(
+        `${id} would start with empty volumes, because ${cause}; it was not changed\n  fix: keep the former address; or, to leave the data behind, ${formatConfirmation(inputs, id, "empty")}`,
+    );
 }
 
 /** Recognizes a new app as another one that was renamed: that one is on the server, but no longer declared, and differs only in its id. */

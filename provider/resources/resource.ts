@@ -16,7 +16,7 @@ export interface Context {
     readonly urn: string;
     /** The resource's name in the program, which is the last part of the URN. */
     readonly name: string;
-    /** For `diff`: the recorded id. */
+    /** For `diff` and `findOutsideChanges`: the recorded id. */
     readonly id?: string;
     /** For `diff` and `update`: the outputs of the last run. */
     readonly outputs?: Properties;
@@ -66,7 +66,7 @@ export interface ResourceType {
     ): CheckFailure[] | CheckResult | Promise<CheckFailure[] | CheckResult>;
     diff(before: Properties, after: Properties, context: Context): DiffResult;
     /** If `diff` has found nothing: changes outside the stack that must not wait for a refresh. @default - none */
-    findOutsideChanges?(inputs: Properties, context: Context): Promise<DiffResult>;
+    findOutsideChanges?(inputs: Properties, context: Context, previous: Properties): Promise<DiffResult>;
     /** With `preview` it changes nothing, and may leave out outputs that are not known yet. */
     create(inputs: Properties, preview: boolean, context: Context): Promise<State>;
     /** For a creation that is pending: whether an earlier state has made it already, as before `adopt`. @default - never */

@@ -1,6 +1,5 @@
 /** The resource types of what runs above the hosts, by the name that programs use. */
 import { stableText } from "../../clients/definitions/compare";
-import { asObject } from "../../common/json";
 import type { Properties } from "../wire";
 import type { Connections, ServerName } from "./connections";
 import { marathonDefinitionType } from "./marathonDefinition";
@@ -11,7 +10,10 @@ import { mesosMaintenanceType } from "./mesosMaintenance";
 import { mesosQuotaType, mesosWeightType } from "./mesosOperator";
 import { mesosReservationType } from "./mesosReservation";
 import { metronomeJobType, metronomeScheduleType } from "./metronome";
+import { PresentServers, withPresentServer } from "./presentServers";
 import type { ResourceType } from "./resource";
+import { listAddresses } from "./serverAccess";
+import { withServerMoves } from "./serverMoves";
 
 /**
  * An import has no inputs: its server comes from the configuration or the environment, and is recorded in the state with the rest.
@@ -30,16 +32,16 @@ function withConfiguredServer(connections: Connections, server: ServerName, type
 }
 
 /** One key for each server, because those may change between two runs. Reservations of a role differ in their labels. */
-function identify(id: string, { server, masters, labels = {} }: Properties): string[] {
-    const servers = asObject(server)["urls"] ?? masters;
-    return (Array.isArray(servers) ? servers : [""]).map((one) => stableText([id, labels, one]));
+function identify(id: string, properties: Properties): string[] {
+    const addresses = listAddresses(properties);
+    return (addresses.length > 0 ? addresses : [""]).map((one) => stableText([id, properties["labels"] ?? {}, one]));
 }
 
 /**
  * After `--replace` or under another name, a new resource takes over what the server has. The engine then deletes the old one, which is
  * the same thing, in this run or in a later one.
  */
-function keepDeclared(type: ResourceType): ResourceType {
+function keepDeclared(present: PresentServers, server: ServerName, type: ResourceType): ResourceType {
     /** By URN, from its check on. The engine checks a resource without its past before it replaces it, and none in a `destroy`. */
     const declared = new Map<string, readonly string[]>();
     return {
@@ -61,16 +63,23 @@ function keepDeclared(type: ResourceType): ResourceType {
             return state;
         },
         async delete(id, properties, outputs, context) {
-            const keys = identify(id, properties);
+            const keys = [properties, ...present.listAlternatives(server, context.urn, properties)].flatMap((one) =>
+                identify(id, one),
+            );
             const isDeclared = [...declared.values()].some((own) => own.some((key) => keys.includes(key)));
             if (!isDeclared) await type.delete(id, properties, outputs, context);
         },
     };
 }
 
-export function createServiceTypes(connections: Connections): Readonly<Record<string, ResourceType>> {
-    const importableType = (server: ServerName, type: ResourceType): ResourceType =>
-        withConfiguredServer(connections, server, keepDeclared(type));
+export function createServiceTypes(
+    connections: Connections,
+    present = new PresentServers(),
+): Readonly<Record<string, ResourceType>> {
+    const importableType = (server: ServerName, type: ResourceType): ResourceType => {
+        const following = withPresentServer(connections, present, server, withServerMoves(connections, server, type));
+        return withConfiguredServer(connections, server, keepDeclared(present, server, following));
+    };
     const definitionType = (kind: "app" | "pod"): ResourceType =>
         withOwnerCheck(connections, withDeletionCheck(marathonDefinitionType(kind, connections)));
     return {

@@ -5,8 +5,10 @@
 import { appendFileSync, existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { HttpMesosClient } from "../../clients/mesos/client";
+import type { Connection } from "../../clients/ssh/connection";
 import { HostUnreachableError } from "../../common/errors";
 import { contentDigest } from "../../common/programMark";
+import { checkHosts, type MachineIdentity } from "../../provider/functions/checkHosts";
 import { checkLostWork } from "../../provider/functions/checkLostWork";
 import { checkRemovals } from "../../provider/functions/checkRemovals";
 import { checkVolumes } from "../../provider/functions/checkVolumes";
@@ -25,6 +27,7 @@ import { generatedSecretType } from "../../provider/resources/generatedSecret";
 import { hostConfigType } from "../../provider/resources/hostConfig";
 import { lookupType } from "../../provider/resources/lookup";
 import { machineType } from "../../provider/resources/machine";
+import { PresentServers } from "../../provider/resources/presentServers";
 import { createServiceTypes } from "../../provider/resources/serviceTypes";
 import { workDataType } from "../../provider/resources/workData";
 import { zookeeperOwnerType } from "../../provider/resources/zookeeperOwner";
@@ -163,15 +166,24 @@ const UNITS: Readonly<Record<string, string>> = {
     campaign: "mesos-campaign-production-mc.service",
 };
 
+/** Each line of the file `machines` has all addresses of one machine. Any other address is the only one of its machine. */
+function identify({ address, sshAddress = address }: Connection): MachineIdentity {
+    const machines = (readIfThere(join(folder, "machines")) ?? "").split("\n").map((line) => line.split(" "));
+    const all = machines.find((addresses) => addresses.includes(sshAddress)) ?? [address];
+    const isSetUp = all.some((one) => hostAt(one) !== "");
+    return { id: all.join(), isSetUp, addresses: { all, lacksOwn: !all.includes(address) } };
+}
+
 const clients: Clients = {
     ssh: {
         fetchHostKeys: () => Promise.resolve([]),
-        runCommand(host, _connection, command, { step, stdin }) {
+        runCommand(host, connection, command, { step, stdin }) {
             if (existsSync(`${fileOf(host)}.dead`)) {
                 return Promise.reject(new HostUnreachableError(host, step, "cannot reach it"));
             }
             if (step.startsWith("data in "))
                 return Promise.resolve(JSON.stringify({ exists: true, hasFiles: true, files: 3, bytes: 2 ** 21 }));
+            if (step === "identify") return Promise.resolve(JSON.stringify(identify(connection)));
             if (step === "former service") return Promise.resolve('"running"');
             if (!command.startsWith("python3")) {
                 return Promise.resolve("failed\nthe last line of its log");
@@ -304,6 +316,7 @@ const connections = new Connections(
     },
     askFakeBalancers,
 );
+const presentServers = new PresentServers();
 const readStatus = () => Promise.resolve({ tasks: { running: 2 }, running: [{}, {}] });
 const server = new ProviderServer({
     version: "0.0.0",
@@ -323,10 +336,11 @@ const server = new ProviderServer({
             isRootOwned: () => Promise.resolve(true),
             releaseRoot: () => Promise.resolve(),
         }),
-        ...createServiceTypes(connections),
+        ...createServiceTypes(connections, presentServers),
     },
     functions: {
         checkCloud: () => Promise.resolve({ unreached: "it is a fake", problems: [], servers: [] }),
+        checkHosts: checkHosts(clients.ssh),
         checkImages: () => Promise.resolve({}),
         checkLostWork: checkLostWork(readStatus),
         // Fake hosts can install every package.
@@ -335,6 +349,7 @@ const server = new ProviderServer({
         checkVolumes: checkVolumes({ ssh: clients.ssh, listAgents: () => connectMasters(listAgentHosts).listAgents() }),
         clearLeftovers: () => Promise.resolve({ removed: [] }),
         listRefreshed,
+        noteServer: presentServers.noteServer,
         settleRemovals: settleRemovals(clients.ssh),
     },
     onConfigure: (config) => connections.configure(readPluginConfig(config)),

@@ -64,7 +64,7 @@ class Kept {
     /** @returns whether anything was changed */
     public async up(inputs: Properties): Promise<boolean> {
         expect(await this.type.check(inputs, undefined, this.context)).toEqual([]);
-        const outside = await this.type.findOutsideChanges?.(inputs, this.context);
+        const outside = await this.type.findOutsideChanges?.(inputs, this.context, inputs);
         if (this.diff(inputs).length === 0 && (outside?.changes.length ?? 0) === 0) return false;
         const { outputs, secretOutputs } = await this.run(inputs, false);
         // Every private key is a secret.

@@ -84,3 +84,24 @@ def test_the_ports_that_firewalld_opens(commands: Commands, zones: str, ports: L
 def test_the_first_rule_of_ufw_that_matches_decides(commands: Commands, status: str, ports: List[str]) -> None:
     commands.answer("ufw status", Answer(f"Status: {status}\n"))
     assert read_ufw() == ports
+
+
+def test_machines_differ_in_boot_namespace_or_cards(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    def identify(boot: str, namespace: str, card: str) -> str:
+        host.write({"/proc/sys/kernel/random/boot_id": boot, "/sys/class/net/eth0/address": card})
+        monkeypatch.setattr("os.readlink", lambda _: namespace)
+        return str(host_system.identify_machine(None)["id"])
+
+    monkeypatch.setattr("glob.glob", lambda _: ["/sys/class/net/eth0/device"])
+    host.write({"/etc/machine-id": "that of the image"})
+    ids = [identify("a", "net:[1]", "02:01"), identify("a", "net:[1]", "02:01")]
+    others = [identify("b", "net:[1]", "02:01"), identify("a", "net:[2]", "02:01"), identify("a", "net:[1]", "02:02")]
+    assert ids[0] == ids[1]
+    assert len({*ids, *others}) == 4
+
+
+def test_the_addresses_of_the_interfaces(host: Host) -> None:
+    routes = [("127.0.0.1", "/32 host LOCAL"), ("10.0.0.0", "/24 link UNICAST"), ("10.0.0.2", "/32 host LOCAL")]
+    host.write({"/proc/net/fib_trie": "".join("  |-- %s\n     %s\n" % route for route in routes) * 2})
+    assert host_system.read_addresses("203.0.113.9") == {"all": ["10.0.0.2"], "lacksOwn": True}
+    assert not host_system.read_addresses("127.0.0.1")["lacksOwn"]

@@ -147,3 +147,14 @@ describe("clusterd on a host with cgroup v1", () => {
         expect(findFaults(master, { ...seen, system: { ...nothing, hasAgent: true } })).toContain("both cgroup");
     });
 });
+
+test("a service must have the IP address on which it listens, but a virtual machine is reached at a floating one", () => {
+    const agent = planned("mesosAgent");
+    const { address } = agent.connection;
+    expect(buildSystemRequest(agent).ownAddress).toBe(address);
+    expect(said(agent, { addresses: { all: ["10.7.0.1"], lacksOwn: true } })).toContain(
+        `fault: no interface of the host has its address ${address} (it has 10.7.0.1)`,
+    );
+    for (const config of [planned("loadBalancer"), { ...agent, machine: { instance: "i", zone: "z" } }])
+        expect(buildSystemRequest(config).ownAddress).toBeUndefined();
+});

@@ -1,0 +1,70 @@
+/** Refuses a run that adds a machine a second time, or under an address that it does not have, before it changes any host. */
+import * as pulumi from "@pulumi/pulumi";
+import { type Connection, sshAddressOf } from "../../clients/ssh/connection";
+import { groupBy } from "../../common/groupBy";
+import { isRunFor, readRunContext } from "../../common/runContext";
+import type { CheckedHost, CheckHostsResult } from "../../provider/functions/checkHosts";
+import { findPending } from "../../provider/pending";
+import { listRecordedServices } from "../../site/change/hostRename";
+import { isExampleAddress } from "../../site/checks/placeholders";
+import type { HostSpec } from "../../site/plan/hostSpec";
+import { listServices } from "../../site/plan/services";
+import { hasEngine } from "./ownState";
+import { connectBeforeRun, type PlannedRun } from "./packageGuard";
+import type { VolumeCheck } from "./volumeGuard";
+
+const describeAddresses = (connection: Connection): string =>
+    `${connection.address} ${sshAddressOf(connection)} ${connection.port ?? 22}`;
+
+const groupByHost = (services: readonly HostSpec[]) => groupBy(services, ({ host }) => host);
+
+/** The cloud tells virtual machines apart, so they are neither `new` nor `leaving`. */
+function listCheckedHosts(run: PlannedRun, failed: readonly string[]): CheckedHost[] {
+    const { plan, setup, recorded } = run;
+    const planned = groupByHost(listServices(plan));
+    const created = recorded.filter(({ outputs }) => findPending(outputs)?.isNew !== true);
+    const deployed = groupByHost(listRecordedServices(created));
+    const machines = new Set(plan.instances.map(({ host }) => host));
+    const prepared = new Set(setup.map(({ host }) => host));
+    const findConnection = connectBeforeRun(run, failed);
+    const findRole = (spec: HostSpec): CheckedHost["role"] | undefined => {
+        if (!planned.has(spec.host)) return "machine" in spec ? undefined : "leaving";
+        const known = deployed.get(spec.host)?.map(({ connection }) => describeAddresses(connection)) ?? [];
+        return machines.has(spec.host) || known.includes(describeAddresses(spec.connection)) ? "staying" : "new";
+    };
+    return [...new Map([...deployed, ...planned])].flatMap(([host, services]) => {
+        const [spec] = services;
+        const role = findRole(spec);
+        const connection = role === "leaving" ? spec.connection : findConnection(spec);
+        if (role === undefined || connection === undefined) return [];
+        // The preview of an example connects to nothing.
+        if (spec.offline === true || (pulumi.runtime.isDryRun() && isExampleAddress(connection.address))) return [];
+        const kinds = services.map(({ service }) => service.kind);
+        return { host, address: spec.connection.address, connection, role, kinds, hasSetup: prepared.has(host) };
+    });
+}
+
+async function checkHosts(run: PlannedRun, failed: readonly string[], parent: pulumi.Resource | undefined) {
+    const hosts = listCheckedHosts(run, failed);
+    if (hosts.every(({ role }) => role === "staying")) return;
+    const args = { cluster: run.plan.cluster, hosts: JSON.stringify(hosts) };
+    const { faults = [], warnings = [] } = (await pulumi.runtime.invoke("mesos:index:checkHosts", args, {
+        parent,
+    })) as CheckHostsResult;
+    for (const warning of warnings) await pulumi.log.warn(warning);
+    if (faults.length > 0) throw new pulumi.RunError([...faults, "nothing was changed"].join("\n"));
+}
+
+/** A restore and the autoscaler must not be stopped by a host that they leave alone. @param owner the site's component */
+export function guardHosts(
+    run: PlannedRun,
+    owner: pulumi.Resource | undefined,
+    otherCheck: VolumeCheck | undefined,
+): VolumeCheck | undefined {
+    if (!hasEngine() || isRunFor("repair") || readRunContext().resize) return otherCheck;
+    return async (failed) => {
+        // Together, so that a host which is down costs one timeout. A wrong host explains other faults, so it is reported first.
+        const results = await Promise.allSettled([checkHosts(run, failed, owner), otherCheck?.(failed)]);
+        for (const result of results) if (result.status === "rejected") throw result.reason;
+    };
+}
