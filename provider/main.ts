@@ -11,6 +11,7 @@ import { checkImages } from "./functions/checkImages";
 import { checkLostWork } from "./functions/checkLostWork";
 import { checkPackages } from "./functions/checkPackages";
 import { checkRemovals } from "./functions/checkRemovals";
+import { checkSecrets } from "./functions/checkSecrets";
 import { checkVolumes } from "./functions/checkVolumes";
 import { clearLeftovers } from "./functions/clearLeftovers";
 import { listRefreshed } from "./functions/listRefreshed";
@@ -90,6 +91,7 @@ async function startPlugin(): Promise<void> {
             checkLostWork: checkLostWork(readServiceStatus),
             checkPackages: checkPackages(simulator),
             checkRemovals: checkRemovals(sessionSsh),
+            checkSecrets: checkSecrets(sessionSsh),
             checkVolumes: checkVolumes(liveVolumeSources),
             clearLeftovers: clearLeftovers(openSession),
             listRefreshed,

@@ -17,6 +17,7 @@ const server = new ProviderServer({
         checkLostWork: () => Promise.resolve({}),
         checkPackages: () => Promise.resolve({}),
         checkRemovals: () => Promise.resolve({}),
+        checkSecrets: () => Promise.resolve({}),
         checkVolumes: () => Promise.resolve({}),
         listRefreshed: () => Promise.resolve({}),
         noteServer: () => Promise.resolve({}),

@@ -21,7 +21,7 @@ import { hidePlaceholders } from "../../site/unknownValues";
 import { findProject, locateStack, planStackFile } from "../../stack/location";
 import type { SiteOptions } from "../../stack/recordedSite";
 import { warnOfUnusedOptions } from "../commandLine";
-import { type Declaration, readProgramSites } from "./programSites";
+import { type Declaration, readSites } from "./programSites";
 import "../../workloads";
 
 type SiteVerb = "check" | "plan" | "picture";
@@ -174,8 +174,7 @@ export async function showStackFile(
     { json = false, ...options }: SiteOptions & { readonly json?: boolean },
 ): Promise<number> {
     // Only text can list several sites.
-    const declared = await readProgramSites(options, verb === "check" && !json);
-    const sites = declared.length > 0 ? declared : [readStackFile(findStackFile(options))];
+    const sites = await readSites(options, verb === "check" && !json, () => readStackFile(findStackFile(options)));
     return Math.max(...sites.map((site) => showSite(verb, site, json)));
 }
 

@@ -59,16 +59,19 @@ function describeSite(location: StackLocation, recorded: RecordedSite, failure: 
 
 /**
  * @param takesSeveral all sites are wanted, unless `cluster` names one
- * @returns none if the stack file is meant
+ * @param readStackFile plans the site of the stack file
  */
-export async function readProgramSites(options: SiteOptions, takesSeveral: boolean): Promise<Declaration[]> {
+export async function readSites(
+    options: SiteOptions,
+    takesSeveral: boolean,
+    readStackFile: () => Declaration,
+): Promise<Declaration[]> {
     const { stack, cwd, cluster } = options;
     const project = findProject(cwd);
     const isPath = statSync(resolve(cwd ?? ".", stack ?? ""), { throwIfNoEntry: false })?.isFile() === true;
     if (cluster === undefined && (isPath || project === undefined || findOwnProgram(project.folder) === undefined))
-        return [];
+        return [readStackFile()];
     const location = locateStack(options, false);
-    if (cluster === undefined && declaresSite(location.file)) return [];
     const { sites, failure: message } = await inspectProgram(location);
     const failure =
         message === undefined
@@ -79,6 +82,8 @@ export async function readProgramSites(options: SiteOptions, takesSeveral: boole
                       file: project?.file,
                   },
               ];
+    const describeFile = (): Declaration[] => [{ ...readStackFile(), failure }];
+    if (cluster === undefined && declaresSite(location.file)) return describeFile();
     if (failure !== undefined && sites.length === 0) {
         const loaded = { ...loadProgramStack(location), locate: (issues: readonly Issue[]) => [...issues] };
         return [{ file: location.file, root: location.folder, stack: loaded, result: { issues: failure } }];
@@ -87,5 +92,6 @@ export async function readProgramSites(options: SiteOptions, takesSeveral: boole
         takesSeveral && cluster === undefined
             ? sites
             : [(await locateSite(options, () => Promise.resolve(sites))).recorded];
-    return chosen.flatMap((site) => (site === undefined ? [] : describeSite(location, site, failure)));
+    const described = chosen.flatMap((site) => (site === undefined ? [] : describeSite(location, site, failure)));
+    return described.length > 0 ? described : describeFile();
 }

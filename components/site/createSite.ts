@@ -16,6 +16,7 @@ import { hasEngine } from "../shared/ownState";
 import { guardPackages } from "../shared/packageGuard";
 import { guardRemovals } from "../shared/removalGuard";
 import { findScope } from "../shared/scope";
+import { guardSecrets } from "../shared/secretGuard";
 import {
     makeError,
     type PlannedSite,
@@ -140,11 +141,8 @@ function registerSite(
         void pulumi.log.debug(encodeFact({ kind: "consents", consents: parseConsents(run.plan.confirm) }));
     const data = planWorkData(run.site, run.plan);
     const checkRemovals = guardRemovals(run, layout.owner, guardVolumes(draft.plan, data, layout.owner));
-    const checkVolumes = guardHosts(
-        run,
-        layout.owner,
-        guardPackages(run, layout.owner, warnAboutLostWork(run, layout.owner, checkRemovals)),
-    );
+    const checkPackages = guardPackages(run, layout.owner, warnAboutLostWork(run, layout.owner, checkRemovals));
+    const checkVolumes = guardHosts(run, layout.owner, guardSecrets(run, site.secrets, layout.owner, checkPackages));
     const cloud = openCloud(draft, layout, checkVolumes);
     const register = (plans: Plans): Site =>
         notePresentServers(new Site({ ...plans, cloud, checkVolumes, missing }, layout), layout.owner);

@@ -15,24 +15,35 @@ function identify(declaration: unknown): string {
     return stableText([cluster, masters] as Json);
 }
 
+/** As `init --apps-of` writes it. */
+function isTeamSite(declaration: unknown): boolean {
+    const { pools, masters, marathon } = asObject(declaration);
+    return pools === undefined && [masters, marathon].every((section) => "existing" in asObject(section));
+}
+
 /**
  * @param declaration of a site that the program creates; undefined for that of the stack file
- * @throws {pulumi.RunError} if the stack file has a site that the program has not created so far
+ * @throws {pulumi.RunError} if the stack file has a site that the program has not created so far, or that of a team
  */
 export function requireStackFileSite(declaration: unknown): void {
     const text = pulumi.runtime.getConfig(SITE_KEY);
-    const usage = stackFileSite();
-    if (text === undefined || usage.isUsed) return;
+    if (text === undefined) return;
     const inFile: unknown = JSON.parse(text);
+    const usage = stackFileSite();
     // A program may also read the configuration itself, and pass it on.
-    usage.isUsed = declaration === undefined || identify(declaration) === identify(inFile);
-    if (usage.isUsed) return;
+    const isSame = declaration === undefined || identify(declaration) === identify(inFile);
+    usage.isUsed ||= isSame;
+    const isTeam = isTeamSite(inFile);
+    if (isSame || (usage.isUsed && !isTeam)) return;
     const source = readStackSource();
     const line = source?.stack.lineOf("cluster");
     const file = source?.file ?? `Pulumi.${pulumi.getStack()}.yaml`;
     const place = line === undefined ? file : `${file}:${line}`;
+    const [declared, own] = [inFile, declaration].map((site) => asString(asObject(site)["cluster"]));
+    const conflict = usage.isUsed ? "for a team's apps, but the program" : "but the program ignores it and";
+    const both = isTeam ? "" : "; to deploy both sites, call new MesosSite() before the program's other sites";
     throw new pulumi.RunError(
-        `${place} declares the site "${asString(asObject(inFile)["cluster"])}", but the program ignores it and would deploy its own site "${asString(asObject(declaration)["cluster"])}" in this stack; no host was changed\n` +
-            `  fix: move the stack file to a project of its own (docs/teams.md), or remove ${SITE_KEY} from it; to deploy both sites, call new MesosSite() before the program's other sites`,
+        `${place} declares the site "${declared}", ${conflict} would deploy its own site "${own}" in this stack; no host was changed\n` +
+            `  fix: move the stack file to a project of its own (docs/teams.md), or remove ${SITE_KEY} from it${both}`,
     );
 }

@@ -91,7 +91,8 @@ export class EmptyQuorumGate {
 
     /** Runs before the first host of a batch is changed. @throws {HostError} when none of them may start */
     public async check(batch: readonly PreparedHost[], strategy: RoleReader): Promise<void> {
-        refuseLostSecrets(batch);
+        const lost = findLostSecrets(batch);
+        if (lost !== undefined) throw lost;
         const starting = batch.filter(({ restarts }) => restarts);
         const start = starting.find(({ config }) => config.established === true) ?? starting[0];
         if (start === undefined) return;
@@ -224,13 +225,16 @@ export function classifySecrets({ files, units }: HostConfigInputs, seen: Observ
  * Detects a running site whose Pulumi state was lost: all members are new to the stack, which has generated other secrets. A rollout
  * would change them host by host while nobody knows the old ones, and masters, agents and frameworks would lose each other.
  */
-function refuseLostSecrets(members: readonly PreparedHost[]): void {
+export function findLostSecrets(
+    members: readonly Pick<PreparedHost, "config" | "before" | "seen">[],
+): HostError | undefined {
     const first = members[0]?.config;
-    if (first === undefined || quorumOf(first) === undefined) return;
-    if (members.some(({ before, config }) => before !== undefined || hasConsent(config, "secrets", "cluster"))) return;
+    if (first === undefined || quorumOf(first) === undefined) return undefined;
+    if (members.some(({ before, config }) => before !== undefined || hasConsent(config, "secrets", "cluster")))
+        return undefined;
     const secrets = members.map(({ config, seen }) => classifySecrets(config, seen));
-    if (!secrets.includes("different") || secrets.includes("same")) return;
-    throw new HostError(
+    if (!secrets.includes("different") || secrets.includes("same")) return undefined;
+    return new HostError(
         first.host,
         "preflight",
         "this site runs with secrets that the stack does not know: was Pulumi's state lost? Nothing was changed here",

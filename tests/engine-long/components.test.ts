@@ -42,6 +42,7 @@ test("a team's stack is refused in the project of the site's program, as init sa
         encoding: "utf8",
     });
     expect(stdout + stderr).toContain("shop needs its own project");
+    expect(stack.tool("check", "-s", "shop").stdout).toContain("but the program ignores it");
     const readHosts = () => readdirSync(stack.hosts).map((name) => readFileSync(join(stack.hosts, name), "utf8"));
     const before = readHosts();
     stack.pulumi("stack", "init", "shop", "--secrets-provider", "hashivault://tests");

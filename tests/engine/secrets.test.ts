@@ -1,5 +1,7 @@
 /** Generated secrets are made anew: what a preview says, in which order hosts change over, and how a run that has stopped continues. */
-import { labWith, readLabSecrets, type Site, Stack } from "./stack";
+import { cpSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { LAB, labWith, readLabSecrets, type Site, Stack } from "./stack";
 
 const MASTERS = ["converge masters bm1", "converge masters bm3", "converge masters bm2"];
 const before = readLabSecrets();
@@ -59,4 +61,21 @@ test("the executors' key alone drains the agents; together with the agents' own 
     expect(listUnchanged(stack.readSecrets())).toEqual(passwords.filter((name) => name !== "executor-key"));
     const drains = stack.done().filter((line) => line.startsWith("drain"));
     expect(drains.sort()).toEqual(["drain S-bm4", "drain S-bm5", "drain S-bm6"]);
+});
+
+test("another stack that declares the running site changes no host, whether or not it has generated secrets", () => {
+    const other = new Stack(LAB);
+    try {
+        other.deploy("--target", "**SiteSecrets**");
+        cpSync(stack.hosts, other.hosts, { recursive: true });
+        other.done();
+        const refusal = "this site runs with secrets that the stack does not know";
+        expect(other.up()).toEqual({ ok: false, text: expect.stringContaining(refusal) as string });
+        expect(other.done()).toEqual([]);
+        rmSync(join(other.dir, "state", ".pulumi", "stacks"), { recursive: true });
+        other.pulumi("stack", "init", "test");
+        expect(other.preview()).toEqual({ ok: false, text: expect.stringContaining(refusal) as string });
+    } finally {
+        other.remove();
+    }
 });

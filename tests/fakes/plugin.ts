@@ -11,6 +11,7 @@ import { contentDigest } from "../../common/programMark";
 import { checkHosts, type MachineIdentity } from "../../provider/functions/checkHosts";
 import { checkLostWork } from "../../provider/functions/checkLostWork";
 import { checkRemovals } from "../../provider/functions/checkRemovals";
+import { checkSecrets } from "../../provider/functions/checkSecrets";
 import { checkVolumes } from "../../provider/functions/checkVolumes";
 import { listRefreshed } from "../../provider/functions/listRefreshed";
 import { settleRemovals } from "../../provider/functions/settleRemovals";
@@ -346,6 +347,7 @@ const server = new ProviderServer({
         // Fake hosts can install every package.
         checkPackages: () => Promise.resolve({}),
         checkRemovals: checkRemovals(clients.ssh),
+        checkSecrets: checkSecrets(clients.ssh),
         checkVolumes: checkVolumes({ ssh: clients.ssh, listAgents: () => connectMasters(listAgentHosts).listAgents() }),
         clearLeftovers: () => Promise.resolve({ removed: [] }),
         listRefreshed,

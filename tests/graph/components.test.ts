@@ -292,6 +292,23 @@ describe("a stack file with a site", () => {
         expect(all.map(({ name }) => name)).toEqual(expect.arrayContaining(["agent-bm5", "s:agent-bm5"]));
     });
 
+    test("of a team is not deployed beside the program's own sites", async () => {
+        const ofTeam = {
+            cluster: "shop",
+            distribution: { kind: "installed" },
+            zookeeper: { existing: { servers: ["10.0.0.1:2181"] } },
+            masters: { existing: { addresses: { bm1: "10.0.0.1" } } },
+            marathon: { existing: { urls: ["http://10.0.0.1:8080"] } },
+        };
+        const all = await runWith(ofTeam, () => {
+            new mesos.MesosSite();
+            expect(() => new mesos.MesosSite("s", own)).toThrow(
+                `for a team's apps, but the program would deploy its own site "small"`,
+            );
+        });
+        expect(ofPlugins(all)).toEqual([]);
+    });
+
     test("may be passed on by the program", async () => {
         const all = await runWith(smallSite(), () => new mesos.MesosSite("s", own));
         expect(all.map(({ name }) => name)).toContain("s:agent-bm5");

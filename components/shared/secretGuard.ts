@@ -1,0 +1,86 @@
+/** Refuses a run on a site that another stack has deployed, or whose state was lost, before it changes any host. */
+import * as pulumi from "@pulumi/pulumi";
+import { confirms } from "../../common/consent";
+import { asString } from "../../common/json";
+import { isRunFor } from "../../common/runContext";
+import type { CheckSecretsResult } from "../../provider/functions/checkSecrets";
+import { fillSecrets, type HostSpec } from "../../site";
+import { listRecordedServices } from "../../site/change/hostRename";
+import { isExampleAddress } from "../../site/checks/placeholders";
+import { localName } from "../../site/deployed/place";
+import { hasPlaceholder } from "../../site/unknownValues";
+import { exportOwnState, hasEngine, readOwnResources } from "./ownState";
+import type { PlannedRun } from "./packageGuard";
+import { findScope, selectResources } from "./scope";
+import type { GivenSecrets } from "./stackConfig";
+import type { VolumeCheck } from "./volumeGuard";
+
+const SECRET_TYPE = "mesos:index:GeneratedSecret";
+/** Has the form of a generated secret, and is on no host. */
+const NEW_SECRET = "aSecretThatThisRunWouldGenerate0";
+
+/** The members of the quorums that the state lacks, as far as they can be asked before the run has created any machine. */
+function listNewServers({ plan, recorded }: PlannedRun): HostSpec[] {
+    const deployed = new Set(listRecordedServices(recorded).map(({ service }) => service.kind));
+    const machines = new Set(plan.instances.map(({ host }) => host));
+    return [...plan.zookeeper.members, ...plan.masters.members].filter(
+        ({ service, host, connection }) =>
+            !deployed.has(service.kind) &&
+            !machines.has(host) &&
+            !machines.has(connection.jump?.host ?? "") &&
+            !isExampleAddress(connection.address) &&
+            !hasPlaceholder(JSON.stringify(connection)),
+    );
+}
+
+/** @returns the secrets that earlier runs have generated, by name; undefined if the state cannot be decrypted */
+function readGenerated({ recorded }: PlannedRun, owner: pulumi.Resource | undefined): Map<string, string> | undefined {
+    const state = recorded.some(({ type }) => type === SECRET_TYPE) ? exportOwnState("--show-secrets") : [];
+    if (state instanceof Error) return undefined;
+    return new Map(
+        selectResources(findScope(owner), state)
+            .filter(({ type }) => type === SECRET_TYPE)
+            .map((secret) => [localName(secret), asString(secret.outputs?.["value"])]),
+    );
+}
+
+function fillFiles({ files }: HostSpec, readSecret: (name: string) => string): HostSpec["files"] {
+    return Object.fromEntries(
+        Object.entries(files).map(([path, file]) => {
+            const names = [...file.secrets, ...(file.values ?? [])];
+            const values = Object.fromEntries(names.map((name) => [name, readSecret(name)]));
+            return [path, { ...file, content: fillSecrets(file.content, values) }];
+        }),
+    );
+}
+
+async function checkServers(run: PlannedRun, given: GivenSecrets, owner: pulumi.Resource | undefined): Promise<void> {
+    const { plan } = run;
+    const members = listNewServers(run);
+    const isGivenUnknown = plan.secrets.some(({ name }) => given.value(name) && given.text(name) === undefined);
+    const generated = members.length === 0 || isGivenUnknown ? undefined : readGenerated(run, owner);
+    if (generated === undefined) return;
+    const readSecret = (name: string): string => given.text(name) ?? generated.get(name) ?? NEW_SECRET;
+    const servers = members.map((spec) => ({ ...spec, cluster: plan.cluster, files: fillFiles(spec, readSecret) }));
+    const { refusal } = (await pulumi.runtime.invoke(
+        "mesos:index:checkSecrets",
+        { servers: JSON.stringify(servers) },
+        { parent: owner },
+    )) as CheckSecretsResult;
+    if (refusal !== undefined) throw new pulumi.RunError(refusal);
+}
+
+/** @param owner the site's component */
+export function guardSecrets(
+    run: PlannedRun,
+    given: GivenSecrets,
+    owner: pulumi.Resource | undefined,
+    earlierCheck: VolumeCheck | undefined,
+): VolumeCheck | undefined {
+    const isSkipped = isRunFor("repair") || confirms(run.plan, "secrets", "cluster");
+    if (!hasEngine() || isSkipped || readOwnResources() instanceof Error) return earlierCheck;
+    // Side by side, because both wait for hosts that are down.
+    return async (failed) => {
+        await Promise.all([earlierCheck?.(failed), checkServers(run, given, owner)]);
+    };
+}
