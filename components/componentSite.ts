@@ -57,7 +57,7 @@ export class ComponentSite {
      * runner, or inline with the Automation API.
      */
     public waitFor<T>(work: Promise<T>): Promise<T> {
-        draftOf(this).waitFor(work);
+        draftOf(this).deadline.waitFor(work);
         return work;
     }
 
@@ -71,9 +71,6 @@ export class ComponentSite {
 
     /** URLs of the site's frameworks, and what their clients need. */
     public get workloads(): pulumi.Output<pulumi.Unwrap<WorkloadOutputs>> {
-        return draftOf(this).outputs.read(
-            (site) => site.workloads,
-            ({ schedulers }) => Object.values(schedulers).flatMap(({ ready }) => ready),
-        );
+        return draftOf(this).outputs.workloads();
     }
 }

@@ -1,25 +1,23 @@
 /** A whole site from one declaration. */
 import * as pulumi from "@pulumi/pulumi";
-import { omitUndefined } from "../common/json";
-import type { MarathonServerInput, MastersInput, ServerArgs, ServerInput } from "../provider/sdk";
+import { asObject, asString } from "../common/json";
+import type { MarathonServerInput, MastersInput, ServerInput } from "../provider/sdk";
 import type { SitePlan } from "../site";
 import { operatorPrincipal } from "../site/plan/principals";
 import type { SiteDeclaration } from "../schema/declaration";
-import type { IMesosMasters } from "./mesos/masters";
-import { countAsChild, withDependencies } from "./shared/outputs";
-import type { IScheduler } from "./shared/schedulerService";
+import { countAsChild } from "./shared/outputs";
 import { applyScope, createScope, enterScope, inheritScope, type Scope } from "./shared/scope";
 import { readStackValue } from "./shared/stackConfig";
 import { type SecretInputs, SiteInputs, type WithInputs } from "./site/inputs";
 import type { Origins } from "./site/inspector";
-import { requireBeforeEnd } from "./site/programEnd";
+import { SiteDeadline } from "./site/programEnd";
 import { createProgramSite, type ProgramSite, recordSite, SiteOutputs } from "./site/programSite";
-import type { Pool, Site } from "./site/site";
+import { SiteWork } from "./site/siteWork";
+import { useStackFileSite } from "./site/stackFileSite";
 import { failOnceUnderMocks } from "./site/underMocks";
 import { wholeLayout } from "./site/wholeLayout";
 import type { WorkloadOutputs } from "./workload";
-import type { IZooKeeperEnsemble } from "./zookeeper/ensemble";
-import { keepMessage } from "./site/createSite";
+import { keepMessage, planEarly } from "./site/createSite";
 
 export interface MesosSiteArgs {
     /**
@@ -59,18 +57,12 @@ function readParameters([first, second, third]: SiteParameters): {
     return { name: first, args, opts: third ?? {} };
 }
 
-/** Resources that use the server wait for it. The URLs stay plain, so the login carries the dependency. */
-function afterScheduler(server: ServerArgs | undefined, scheduler: IScheduler | undefined): ServerArgs | undefined {
-    if (server === undefined || scheduler === undefined || scheduler.ready.length === 0) return server;
-    const field = server.password === undefined ? "username" : "password";
-    return { ...server, [field]: withDependencies(server[field], scheduler.ready) };
-}
-
 /**
- * A Mesos site: ZooKeeper, masters, agent pools, schedulers, monitoring, backups, and the site's work.
+ * A Mesos site: ZooKeeper, masters, agent pools, schedulers, monitoring, backups, and the site's work. It is planned when the
+ * program has nothing else to do, together with the apps, jobs and quotas that take its servers.
  *
- * If its declaration has Outputs, or leaves addresses to OpenStack, it is planned when they are known. Its fields with plain values
- * cannot be read then; each names the Output to use instead.
+ * If its declaration has Outputs, or leaves addresses to OpenStack, its fields with plain values cannot be read; each names the
+ * Output to use instead.
  */
 export class MesosSite extends pulumi.ComponentResource {
     /** The cluster's name, when all agents are registered with the engine. */
@@ -82,21 +74,19 @@ export class MesosSite extends pulumi.ComponentResource {
     /** Secrets of the frameworks, by principal. */
     public readonly frameworks: Readonly<Record<string, { readonly secret: pulumi.Output<string> }>>;
 
-    readonly #site: Site | undefined;
+    readonly #deadline: SiteDeadline;
     readonly #created: Promise<ProgramSite>;
     readonly #outputs: SiteOutputs;
+    readonly #planEarly: () => SitePlan | undefined;
+    #plan: SitePlan | undefined;
 
     /**
      * A site with a name, which prefixes the names of all its resources. A program can have several.
-     *
-     * @throws {pulumi.RunError} with every error in the declaration, before any of the site's resources is registered
      */
     public constructor(name: string, args: MesosSiteDeclaration, opts?: Options);
     /**
      * The site without a name, by default that of the stack file. Its resources have the URNs that `pulumi-mesos up` gives them,
      * so they are children of `opts.parent`. A program can have one.
-     *
-     * @throws {pulumi.RunError} with every error in the declaration, before any of the site's resources is registered
      */
     public constructor(args?: MesosSiteArgs | MesosSiteDeclaration, opts?: Options);
     public constructor(...parameters: SiteParameters) {
@@ -112,25 +102,30 @@ export class MesosSite extends pulumi.ComponentResource {
         const layout = wholeLayout(this, name === undefined ? this.optionsBeside(scope, opts) : { parent: this });
         const inputs = new SiteInputs(name, args.site, args.givenSecrets);
         const origins: Origins = name === undefined ? {} : { "": `MesosSite "${name}"` };
-        const create = () => createProgramSite(inputs, scope, layout, origins);
-        const created = inputs.isPending ? undefined : create();
-        this.#site = created instanceof Promise ? undefined : created?.site;
-        this.#created = failOnceUnderMocks(
-            created === undefined
-                ? requireBeforeEnd(name ?? "site", inputs.resolve())
-                      .then(create)
-                      .catch(keepMessage)
-                : Promise.resolve(created),
+        const written = args.site ?? readStackFileSite();
+        const work = new SiteWork(
+            () => this.#created,
+            () => written,
         );
-        const outputs = new SiteOutputs(this.#created);
+        const create = async (): Promise<ProgramSite> => {
+            await inputs.resolve();
+            return createProgramSite(inputs, scope, layout, origins, work);
+        };
+        this.#deadline = new SiteDeadline();
+        this.#created = failOnceUnderMocks(this.#deadline.plan(name ?? "site", create).catch(keepMessage));
+        this.#planEarly = () =>
+            inputs.isPending
+                ? undefined
+                : planEarly({ declaration: inputs.declaration, secrets: inputs.secrets }, scope);
+        const outputs = new SiteOutputs(this.#created, work);
         this.#outputs = outputs;
         this.cluster = outputs.read((site) => site.cluster);
         this.operator = {
-            principal: this.#site?.operator.principal ?? operatorPrincipal,
+            principal: asString(asObject(asObject(written.masters)["existing"])["reader"]) || operatorPrincipal,
             secret: outputs.read((site) => site.operator.secret),
         };
         this.authorities = outputs.read((site) => site.authorities);
-        this.frameworks = this.#site?.frameworks ?? outputs.frameworks(listPrincipals(args.site));
+        this.frameworks = outputs.frameworks({ ...written.frameworks, ...written.readers });
         this.registerOutputs(outputs.describe((site) => ({ cluster: this.cluster, ...recordSite(site) })));
     }
 
@@ -148,6 +143,15 @@ export class MesosSite extends pulumi.ComponentResource {
         // It is called before the constructor has finished.
         await Promise.resolve();
         await this.#created;
+    }
+
+    /**
+     * Keeps the site open for apps, jobs and quotas until `work` has finished. Only a program that shares its process needs this: in a
+     * test runner, or inline with the Automation API.
+     */
+    public waitFor<T>(work: Promise<T>): Promise<T> {
+        this.#deadline.waitFor(work);
+        return work;
     }
 
     /** The argument `server` of apps, pods and groups, which then wait for Marathon. */
@@ -174,51 +178,41 @@ export class MesosSite extends pulumi.ComponentResource {
     }
 
     /** URLs of the site's frameworks, and what their clients need. */
+    public get workloads(): pulumi.Output<pulumi.Unwrap<WorkloadOutputs>> {
+        return this.#outputs.workloads();
+    }
+
+    /** The same as {@link workloads}. */
     public get workloadsOutput(): pulumi.Output<pulumi.Unwrap<WorkloadOutputs>> {
-        return this.#outputs.read(readWorkloads);
+        return this.workloads;
     }
 
     /** Addresses of the site's servers, by kind. See also {@link endpointsOutput}. */
     public get endpoints(): SitePlan["endpoints"] {
-        return this.requireSite("endpoints", "use `endpointsOutput`").endpoints;
-    }
-
-    /** URLs of the site's frameworks, and what their clients need. See also {@link workloadsOutput}. */
-    public get workloads(): WorkloadOutputs {
-        return readWorkloads(this.requireSite("workloads", "use `marathon`, `metronome` or `workloadsOutput`"));
+        return this.requirePlan("endpoints", "use `endpointsOutput`").endpoints;
     }
 
     /** See also {@link endpointsOutput}. */
-    public get zookeeper(): IZooKeeperEnsemble {
-        return this.requireSite("zookeeper", "use `endpointsOutput.zookeeper`").zookeeper;
+    public get zookeeper(): Pick<SitePlan["zookeeper"], "connect"> {
+        return { connect: this.requirePlan("zookeeper", "use `endpointsOutput.zookeeper`").zookeeper.connect };
     }
 
     /** See also {@link api}. */
-    public get masters(): IMesosMasters {
-        return this.requireSite("masters", "use `api`").masters;
+    public get masters(): Pick<SitePlan["masters"], "endpoints"> {
+        return { endpoints: this.requirePlan("masters", "use `api`").masters.endpoints };
     }
 
-    /** By name. */
-    public get pools(): ReadonlyMap<string, Pool> {
-        return this.requireSite("pools", "put the whole site in `dependsOn`").pools;
-    }
-
-    private requireSite(field: string, fix: string): Site {
-        if (this.#site !== undefined) return this.#site;
+    private requirePlan(field: string, fix: string): SitePlan {
+        this.#plan ??= this.#planEarly();
+        if (this.#plan !== undefined) return this.#plan;
         throw new pulumi.RunError(
             `\`${field}\` is not known before the site's Outputs and assigned addresses are\n  fix: ${fix}`,
         );
     }
 }
 
-/** @param site by default, that of the stack file */
-function listPrincipals(site?: MesosSiteDeclaration["site"]): object {
-    const { frameworks, readers } = site ?? (JSON.parse(readStackValue("site") ?? "{}") as SiteDeclaration);
-    return { ...frameworks, ...readers };
-}
-
-function readWorkloads({ workloads, schedulers }: Site): WorkloadOutputs {
-    const marathon = afterScheduler(workloads.marathon, schedulers.marathon);
-    const metronome = afterScheduler(workloads.metronome, schedulers.metronome);
-    return { ...workloads, ...omitUndefined({ marathon, metronome }) };
+/** Unchecked. */
+function readStackFileSite(): Partial<SiteDeclaration> {
+    useStackFileSite();
+    return JSON.parse(readStackValue("site") ?? "{}") as Partial<SiteDeclaration>;
 }

@@ -19,6 +19,7 @@ import { makePlan } from "./plan/site";
 import { readSiteFiles } from "./plan/siteFiles";
 import type { SitePlan } from "./plan/types";
 import { findAppData, planWork, type WorkPlan, type WorkSources } from "./plan/work";
+import { addSettings, locateSettings } from "./programWork";
 import type { SiteConfig } from "./schema";
 import { findChangedDefaults, listKeptValues } from "./upgrade";
 import { describeChange, isHarmful } from "./upgrade/changedDefault";
@@ -42,32 +43,36 @@ export type PlanResult =
       }
     | { readonly issues: readonly Issue[] };
 
-export interface WorkFolder extends Pick<WorkSources, "config"> {
+export interface WorkFolder extends Pick<WorkSources, "config" | "program"> {
     /** The folder to which the paths of apps and jobs refer. */
     readonly root: string;
 }
 
-function readAppData({ site, plan }: { site: SiteConfig; plan: SitePlan }, { root, config }: WorkFolder) {
-    const files = (["apps", "jobs"] as const).flatMap((kind) => readFolders(root, site[kind], kind).files);
-    return findAppData(site, plan, files, config);
+function readAppData({ site, plan }: { site: SiteConfig; plan: SitePlan }, work: WorkFolder, resources: ReadResources) {
+    const files = (["apps", "jobs"] as const).flatMap((kind) => readFolders(work.root, site[kind], kind).files);
+    return findAppData(site, plan, files, { ...work, state: { resources } });
 }
 
 /**
  * Validates the value of `pulumi-mesos:site` and plans the site.
- * @param config as in the stack file, but with `~` in paths already expanded
+ * @param declaration as in the stack file, but with `~` in paths already expanded
  * @param readResources the state of the stack; by default, nothing is deployed
  * @param root the folder to which the paths of files for hosts refer; by default, the plan leaves these files out
  * @param addresses those that OpenStack has assigned in this run; by default, those of the state
  * @param work where its apps and jobs are; by default, the plan saves only those of their data that `backup.data` names
  */
 export function planSite(
-    config: unknown,
+    declaration: unknown,
     readResources: ReadResources = () => [],
     root?: string,
     addresses?: Place["addresses"],
     work?: WorkFolder,
 ): PlanResult {
-    const { site, hosts, issues, warnings } = validateSite(config);
+    const program = work?.program ?? [];
+    const { config, issues: repeated } = addSettings(declaration, program);
+    const { site, hosts, ...found } = validateSite(config);
+    const issues = [...locateSettings(found.issues, program), ...repeated];
+    const warnings = locateSettings(found.warnings, program);
     if (site === undefined) return { issues };
     const read = root === undefined ? undefined : readSiteFiles(site, root);
     const ofRehearsal = checkRehearsedState(site, readResources);
@@ -94,7 +99,8 @@ export function planSite(
     };
     // Only a plan tells on which agents an app may run.
     const draft = planWith();
-    const appData = work === undefined || chosen.backup?.timer === undefined ? [] : readAppData(draft, work);
+    const appData =
+        work === undefined || chosen.backup?.timer === undefined ? [] : readAppData(draft, work, readResources);
     const planned = appData.length === 0 ? draft : planWith(appData);
     const plan = addRepositories(planned.plan, chosen, hosts, () => resources, choices);
     return { site: planned.site, plan, choices: resources && choices.toRecord() };
@@ -118,14 +124,14 @@ export function placeSite(
  * @param site as returned by {@link planSite}
  * @param plan as returned by {@link planSite}
  * @param root the folder to which the paths of apps, jobs and scripts refer
- * @param values of the stack, for `${config:NAME}` and `${secret:NAME}`
+ * @param values of the stack, for `${config:NAME}` and `${secret:NAME}`; and the work of its program, as {@link planSite} got it
  * @param state of the stack; by default, nothing is deployed
  */
 export function planSiteWork(
     site: SiteConfig,
     plan: SitePlan,
     root: string,
-    values: Pick<WorkSources, "config" | "numberText" | "hasSecret" | "definitions">,
+    values: Pick<WorkSources, "config" | "numberText" | "hasSecret" | "program">,
     state?: StackState,
 ): { readonly work: WorkPlan; readonly setup: readonly HostSetupPlan[] } | { readonly issues: readonly Issue[] } {
     const apps = readFolders(root, site.apps, "apps");

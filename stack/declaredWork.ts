@@ -1,4 +1,4 @@
-/** Apps, pods and jobs as the stack file declares them, to find what was never created and what differs. */
+/** Apps, pods and jobs as the site declares them, to find what was never created and what differs. */
 import { changedFields } from "../clients/definitions/compare";
 import {
     type App,
@@ -11,21 +11,24 @@ import {
 import { keepScale } from "../clients/marathon/definitions/autoscaled";
 import { normalizeJob } from "../clients/metronome/definitions";
 import { isEncrypted } from "../clients/pulumiState";
-import { isObject, type Json, type JsonObject } from "../common/json";
+import { isObject, type Json, type JsonObject, UNKNOWN } from "../common/json";
 import { planSiteWork, type SitePlan, secretsIn, type WorkPlan } from "../site";
 import { listAllWork } from "../site/plan/work";
 import type { SiteConfig } from "../site/schema";
-import { loadSite, type StackLocation } from "./location";
+import { loadSite, type ValidSite } from "./location";
 
 /** @returns undefined when a definition has errors: `check` shows them */
 export function planDeclaredWork(
-    location: Omit<StackLocation, "stack">,
+    location: Omit<ValidSite, "stack" | "site" | "plan">,
     site: SiteConfig,
     plan: SitePlan,
 ): WorkPlan | undefined {
     // An outline may lack their agents.
     const planned = plan.otherAgents === undefined ? site : { ...site, reservations: {}, maintenance: {} };
-    const result = planSiteWork(planned, plan, location.folder, loadSite(location).values);
+    const result = planSiteWork(planned, plan, location.folder, {
+        ...loadSite(location).values,
+        program: location.program,
+    });
     return "work" in result ? result.work : undefined;
 }
 
@@ -46,7 +49,8 @@ export function listDeclaredIds(work: WorkPlan): WorkIds {
 
 /** The declared value with the live one in place of secrets, which are not known here. */
 function keepSecrets(declared: Json, live: Json | undefined): Json {
-    if (typeof declared === "string") return secretsIn(declared).length > 0 ? (live ?? declared) : declared;
+    if (typeof declared === "string")
+        return declared === UNKNOWN || secretsIn(declared).length > 0 ? (live ?? declared) : declared;
     if (Array.isArray(declared))
         return declared.map((item, index) => keepSecrets(item, Array.isArray(live) ? live[index] : undefined));
     if (!isObject(declared)) return declared;

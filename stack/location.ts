@@ -10,6 +10,7 @@ import { selectSiteResources, type SiteRecord } from "../site/deployed/record";
 import { expandHome, type LoadedStack, loadStack, parseStack } from "../site/load";
 import { outlineSite } from "../site/outline";
 import type { Host } from "../site/plan/hosts";
+import { type ProgramWork, readProgramWork } from "../site/programWork";
 import type { SiteConfig } from "../site/schema";
 import { mergeSiteFiles } from "../site/siteSources";
 import { listKeptValues, withKeptValues } from "../site/upgrade";
@@ -24,6 +25,8 @@ export interface RecordedSite extends Pick<SiteRecord, "name" | "secrets"> {
     readonly cluster: string;
     /** As under `pulumi-mesos:site` in a stack file. */
     readonly config: unknown;
+    /** The program's apps, jobs and quotas on it. @default - those in `resources` */
+    readonly work?: ProgramWork;
     /** Those of the whole program. */
     readonly resources: readonly RecordedResource[];
     /** @default - it is from the state */
@@ -43,6 +46,8 @@ export interface StackLocation extends StackFiles {
 export interface ValidSite extends StackLocation {
     readonly site: SiteConfig;
     readonly plan: SitePlan;
+    /** The work that it was planned with, beside that in its files. @default - none */
+    readonly program?: ProgramWork;
 }
 
 type Declared = Omit<StackLocation, "stack">;
@@ -95,18 +100,24 @@ export interface PlanOptions {
     readonly isWanted?: (host: Host) => boolean;
     /** Whether the files that the site copies to hosts are read. @default false */
     readonly readsFiles?: boolean;
+    /** @default - see {@link findProgramWork} */
+    readonly program?: ProgramWork;
 }
+
+/** A program's apps, jobs and quotas on a site: as a run under mocks has declared them, or else as they are deployed. */
+export const findProgramWork = ({ recorded }: Declared, resources: readonly RecordedResource[] = []): ProgramWork =>
+    recorded?.work ?? readProgramWork(selectSiteResources(recorded?.name, recorded?.resources ?? resources));
 
 export function planLocation(
     location: Declared,
-    { resources = [], isWanted, readsFiles }: PlanOptions = {},
+    { resources = [], isWanted, readsFiles, program = findProgramWork(location, resources) }: PlanOptions = {},
 ): PlanResult {
     const { file, folder, rehearsal, keptValues = [] } = location;
     const stack = loadSite(location);
     if (stack.issues.length > 0) return { issues: stack.locate(stack.issues, file) };
     const marked = rehearsal === undefined ? stack.config : { ...(stack.config as object), rehearsal };
     const config = withKeptValues(marked, keptValues);
-    const work = { root: folder, config: (name: string) => stack.values.config(name) };
+    const work = { root: folder, config: (name: string) => stack.values.config(name), program };
     const result =
         (isWanted && outlineSite(config, isWanted, resources)) ??
         planSite(config, () => resources, readsFiles ? folder : undefined, undefined, work);
@@ -121,15 +132,20 @@ export function planLocation(
 export function planStackFile(
     file: string,
     root?: string,
+    program?: ProgramWork,
 ): { readonly stack: LoadedStack; readonly result: PlanResult } {
     const folder = root ?? findPulumiProject(dirname(file))?.folder ?? dirname(file);
-    return { stack: loadStack(file), result: planLocation({ file, folder }, { readsFiles: root !== undefined }) };
+    return {
+        stack: loadStack(file),
+        result: planLocation({ file, folder }, { readsFiles: root !== undefined, program }),
+    };
 }
 
 /** @throws {UserError} with every error in the declaration */
 export function requirePlan(location: StackLocation, options?: PlanOptions): ValidSite {
-    const result = planLocation(location, options);
-    if ("plan" in result) return { ...location, site: result.site, plan: result.plan };
+    const program = options?.program ?? findProgramWork(location, options?.resources);
+    const result = planLocation(location, { ...options, program });
+    if ("plan" in result) return { ...location, site: result.site, plan: result.plan, program };
     const source = location.recorded === undefined ? location.file : "the program's site";
     throw new UserError(`${source} has errors; nothing was changed\n${formatIssues(result.issues)}`);
 }

@@ -16,6 +16,7 @@ import { drawSite, insertPicture } from "../../site/picture";
 import { describeData, listDataSets } from "../../site/plan/dataSets";
 import { describeSoleHost, listSoleHosts } from "../../site/plan/soleHosts";
 import type { WorkSummary } from "../../site/plan/workSummary";
+import { ProgramDefinitions, type ProgramWork } from "../../site/programWork";
 import { describePlan, describeWork } from "../../site/summary";
 import { hidePlaceholders } from "../../site/unknownValues";
 import { findProject, locateStack, planStackFile } from "../../stack/location";
@@ -70,10 +71,10 @@ function findRootFolder(file: string): string {
     return realpathSync(folder) === PROJECT_DIR ? PROJECT_DIR : (findPulumiProject(folder)?.folder ?? PROJECT_DIR);
 }
 
-function readStackFile(file: string): Declaration {
+function readStackFile(file: string, program?: ProgramWork): Declaration {
     const root = findRootFolder(file);
     updateRunContext({ projectFolder: root });
-    return { file, root, ...planStackFile(file, root) };
+    return { file, root, program, ...planStackFile(file, root, program) };
 }
 
 /**
@@ -81,7 +82,7 @@ function readStackFile(file: string): Declaration {
  * @returns undefined when the site has errors, which are printed
  */
 function planOrPrintIssues(
-    { file, root, stack, result, failure }: Declaration,
+    { file, root, stack, result, program, failure }: Declaration,
     isJson: boolean,
     isCheck = false,
 ): PrintedPlan | undefined {
@@ -91,10 +92,16 @@ function planOrPrintIssues(
         return undefined;
     }
     const { plan, site } = result;
-    const work = planSiteWork(site, plan, root, stack.values);
+    const work = planSiteWork(site, plan, root, { ...stack.values, program });
     if ("work" in work && failure === undefined) {
         const warnings = stack.locate(
-            [...stack.warnings, ...plan.warnings, ...work.work.warnings, ...work.work.backupGaps],
+            [
+                ...stack.warnings,
+                ...new ProgramDefinitions(program).warnOfUnchecked(),
+                ...plan.warnings,
+                ...work.work.warnings,
+                ...work.work.backupGaps,
+            ],
             file,
         );
         // The checks of definitions know some placeholders too.
@@ -174,7 +181,9 @@ export async function showStackFile(
     { json = false, ...options }: SiteOptions & { readonly json?: boolean },
 ): Promise<number> {
     // Only text can list several sites.
-    const sites = await readSites(options, verb === "check" && !json, () => readStackFile(findStackFile(options)));
+    const sites = await readSites(options, verb === "check" && !json, (program) =>
+        readStackFile(findStackFile(options), program),
+    );
     return Math.max(...sites.map((site) => showSite(verb, site, json)));
 }
 

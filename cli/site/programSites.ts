@@ -5,6 +5,7 @@ import { type Issue, makeIssue } from "../../common/issue";
 import { findOrigin } from "../../components/site/inspector";
 import type { PlanResult } from "../../site";
 import type { LoadedStack } from "../../site/load";
+import type { ProgramWork } from "../../site/programWork";
 import {
     findProject,
     loadProgramStack,
@@ -14,7 +15,6 @@ import {
     type StackLocation,
 } from "../../stack/location";
 import { findOwnProgram, inspectProgram } from "../../stack/program/inspect";
-import { listCheckedWork } from "../../stack/program/ownWork";
 import { declaresSite, locateSite, type SiteOptions } from "../../stack/recordedSite";
 
 export interface Declaration {
@@ -24,28 +24,25 @@ export interface Declaration {
     readonly root: string;
     readonly stack: LoadedStack;
     readonly result: PlanResult;
+    /** @default - none */
+    readonly program?: ProgramWork;
     /** The program's own error. It counts if the site has none, because it may only repeat those. */
     readonly failure?: readonly Issue[];
 }
 
 function describeSite(location: StackLocation, recorded: RecordedSite, failure: Declaration["failure"]): Declaration {
     const loaded = loadProgramStack(location);
-    const { definitions, unknown } = listCheckedWork(recorded);
-    // The program itself reports secrets that are missing.
-    const values = { ...loaded.values, hasSecret: () => true, definitions };
-    const titles = [...unknown, ...definitions.map(({ source }) => source)];
-    const originOf = (path: string): string | undefined =>
-        titles.find((title) => path.startsWith(title)) ?? findOrigin(recorded.origins ?? {}, path);
     const stack: LoadedStack = {
         ...loaded,
-        values,
-        warnings: unknown.map((title) =>
-            makeIssue("INPUT_UNKNOWN", title, "was not checked: it has values that only a preview can know"),
-        ),
+        // The program itself reports secrets that are missing.
+        values: { ...loaded.values, hasSecret: () => true },
+        warnings: [],
         locate: (issues) =>
             issues.map((issue) => ({
                 ...issue,
-                file: issue.file ?? (issue.line === undefined ? originOf(issue.path) : location.file),
+                file:
+                    issue.file ??
+                    (issue.line === undefined ? findOrigin(recorded.origins ?? {}, issue.path) : location.file),
             })),
     };
     return {
@@ -53,6 +50,7 @@ function describeSite(location: StackLocation, recorded: RecordedSite, failure: 
         root: location.folder,
         stack,
         result: planLocation({ ...location, recorded }),
+        program: recorded.work,
         failure,
     };
 }
@@ -64,7 +62,7 @@ function describeSite(location: StackLocation, recorded: RecordedSite, failure: 
 export async function readSites(
     options: SiteOptions,
     takesSeveral: boolean,
-    readStackFile: () => Declaration,
+    readStackFile: (program?: ProgramWork) => Declaration,
 ): Promise<Declaration[]> {
     const { stack, cwd, cluster } = options;
     const project = findProject(cwd);
@@ -72,7 +70,7 @@ export async function readSites(
     if (cluster === undefined && (isPath || project === undefined || findOwnProgram(project.folder) === undefined))
         return [readStackFile()];
     const location = locateStack(options, false);
-    const { sites, failure: message } = await inspectProgram(location);
+    const { sites, work, failure: message } = await inspectProgram(location);
     const failure =
         message === undefined
             ? undefined
@@ -82,7 +80,7 @@ export async function readSites(
                       file: project?.file,
                   },
               ];
-    const describeFile = (): Declaration[] => [{ ...readStackFile(), failure }];
+    const describeFile = (): Declaration[] => [{ ...readStackFile(work), failure }];
     if (cluster === undefined && declaresSite(location.file)) return describeFile();
     if (failure !== undefined && sites.length === 0) {
         const loaded = { ...loadProgramStack(location), locate: (issues: readonly Issue[]) => [...issues] };

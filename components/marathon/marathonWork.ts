@@ -13,7 +13,7 @@ import {
     type MastersArgs,
     type RouteArgs,
 } from "../../provider/sdk";
-import type { WorkPlan } from "../../site/plan/work";
+import type { WorkItem, WorkPlan } from "../../site/plan/work";
 import { adoptImported } from "../shared/imported";
 import { waitForRegistration, waitWithoutDependency } from "../shared/outputs";
 import { protectIf } from "../shared/protection";
@@ -21,9 +21,11 @@ import type { IScheduler } from "../shared/schedulerService";
 import { areVolumesGuarded, declaredDeployment } from "../shared/volumeGuard";
 import {
     afterPools,
-    createInOrder,
+    type Completion,
     fillDefinition,
+    OrderedResources,
     type PoolWait,
+    type ProgramResources,
     type RoutedServer,
     type SecretLookup,
     serverArgs,
@@ -59,12 +61,17 @@ export interface MarathonWorkArgs {
         /** Resolves when this run has changed them. */
         readonly changed: Promise<unknown>;
     };
+    /** @default - the stack file declares all work */
+    readonly program?: ProgramResources;
 }
 
 export type MarathonItemArgs = Pick<
     MarathonWorkArgs,
     "server" | "secret" | "agents" | "mesos" | "cluster" | "confirm" | "balancers" | "sharesMarathon"
 >;
+
+/** All that a site gives an app or pod besides its definition. */
+export type ItemInputs = Omit<MarathonDefinitionArgs, "definition" | "confirmed">;
 
 type DeploymentArgs = Pick<MarathonDefinitionArgs, "server" | "timeoutSec" | "onFailure" | "crashLoopSec">;
 
@@ -73,18 +80,49 @@ function deploymentArgs({ server: plan, secret }: MarathonItemArgs): DeploymentA
     return { server: serverArgs(server, secret), timeoutSec, onFailure, crashLoopSec };
 }
 
-function balancerArgs(
-    { addressPeers }: WorkPlan["items"][number],
-    { balancers }: MarathonItemArgs,
-): MarathonDefinitionArgs["balancers"] {
+function balancerArgs({ addressPeers }: WorkItem, { balancers }: MarathonItemArgs): ItemInputs["balancers"] {
     if (addressPeers === undefined || balancers === undefined) return undefined;
     const { urls, route, group, hasTls } = balancers;
     return { urls, route, group, hasTls, sharesWith: addressPeers.length === 0 ? undefined : addressPeers };
 }
 
+/**
+ * @param item undefined if nothing is known of it
+ * @param items all that are declared
+ */
+function itemInputs(item: WorkItem | undefined, args: MarathonItemArgs, items: readonly WorkItem[]): ItemInputs {
+    const common = { ...deploymentArgs(args), agents: args.agents, shared: args.sharesMarathon };
+    if (item === undefined) return common;
+    const balancers = balancerArgs(item, args);
+    if (!isResident(item.definition))
+        return { ...common, balancers, mesos: hasMesosCheck(item.definition) ? args.mesos : undefined };
+    const volumeApps = items.filter(({ definition }) => isResident(definition)).map(({ id }) => id);
+    return { ...common, balancers, mesos: args.mesos, cluster: args.cluster, volumeApps };
+}
+
+export function itemOptions(
+    { id, definition, isHandedOver }: Pick<WorkItem, "id" | "definition" | "isHandedOver">,
+    { cluster, confirm }: Pick<MarathonItemArgs, "cluster" | "confirm">,
+): pulumi.CustomResourceOptions {
+    const handedOver = isHandedOver && { retainOnDelete: true, protect: false };
+    if (!isResident(definition)) return { ...handedOver };
+    const isRemovable = cluster !== undefined && (areVolumesGuarded() || confirms({ cluster, confirm }, "volumes", id));
+    return {
+        // Marathon deletes the volumes with the app.
+        protect: protectIf(!isRemovable),
+        // After `up --replace`, the engine would otherwise try the refused deletion again in every run.
+        deleteBeforeReplace: true,
+        ...handedOver,
+    };
+}
+
+/** An app that asks for load balancers waits until this run has changed them. */
+const waitForBalancers = ({ addressPeers }: WorkItem, { balancers }: MarathonItemArgs): Promise<void> | undefined =>
+    addressPeers && balancers?.changed.then(() => undefined);
+
 /** Tells the check of volumes about an app or pod. */
 function declareItem(
-    { kind, definition }: WorkPlan["items"][number],
+    { kind, definition }: WorkItem,
     { server }: MarathonItemArgs,
     parent: pulumi.Resource | undefined,
 ): void {
@@ -95,90 +133,91 @@ function declareItem(
     declaredDeployment(parent).items.push({ kind, definition: isRoleKnown ? normal : omitKeys(normal, "role") });
 }
 
-/** Registers one app or pod. @param volumeApps ids of all apps with persistent volumes */
+/** Registers one app or pod. @param items all that are declared with it */
 export function createMarathonItem(
-    item: WorkPlan["items"][number],
+    item: WorkItem,
     args: MarathonItemArgs,
     opts: pulumi.CustomResourceOptions,
-    volumeApps: readonly string[] = [],
+    items: readonly WorkItem[] = [],
 ): pulumi.CustomResource {
     const definition = fillDefinition(item.definition, args.secret);
     const Item = item.kind === "app" ? MarathonApp : MarathonPod;
-    const hasVolumes = isResident(item.definition);
-    const { cluster, confirm } = args;
-    const isRemovable =
-        cluster !== undefined && (areVolumesGuarded() || confirms({ cluster, confirm }, "volumes", item.id));
-    const volumeArgs = hasVolumes ? { cluster, volumeApps } : {};
-    const volumeOpts = {
-        // Marathon deletes the volumes with the app.
-        protect: protectIf(!isRemovable),
-        // After `up --replace`, the engine would otherwise try the refused deletion again in every run.
-        deleteBeforeReplace: true,
-    };
-    const mesos = hasVolumes || hasMesosCheck(item.definition) ? args.mesos : undefined;
     declareItem(item, args, opts.parent);
-    const balancers = balancerArgs(item, args);
-    const ownOpts = item.isHandedOver ? { retainOnDelete: true, protect: false } : {};
-    const options = { ...opts, ...(hasVolumes && volumeOpts), ...ownOpts };
-    const changed = balancers && args.balancers?.changed.then(() => undefined);
+    const options = { ...opts, ...itemOptions(item, args) };
+    const changed = waitForBalancers(item, args);
     return new Item(
         scopedName(opts.parent, item.name),
-        {
-            ...deploymentArgs(args),
-            definition,
-            agents: args.agents,
-            mesos,
-            ...volumeArgs,
-            balancers,
-            shared: args.sharesMarathon,
-        },
+        { ...itemInputs(item, args, items), definition },
         changed ? pulumi.mergeOptions(options, { dependsOn: waitWithoutDependency(changed) }) : options,
     );
 }
 
 /** The site's groups, apps and pods on one Marathon. An app is deployed after those in its `dependencies`. */
 export class MarathonWork extends pulumi.ComponentResource {
+    readonly #args: MarathonWorkArgs;
+    readonly #groups: readonly pulumi.Resource[];
+    readonly #resources: OrderedResources<WorkItem>;
+
     public constructor(name: string, args: MarathonWorkArgs, opts?: pulumi.ComponentResourceOptions) {
         super("pulumi-mesos:marathon:MarathonWork", name, {}, adoptImported(opts));
         const { service, items } = args;
-        const { server } = deploymentArgs(args);
-        const groups = args.groups.map(
-            ({ id, dependencies, members, enforceRole }) =>
-                new MarathonGroup(
-                    scopedName(this, id.slice(1)),
-                    { server, groupId: id, dependencies, members, enforceRole },
-                    { parent: this, dependsOn: [...service.ready] },
-                ),
+        this.#args = args;
+        this.#groups = args.groups
+            .filter(({ origin }) => origin === undefined)
+            .map(
+                ({ id, dependencies, members, enforceRole }) =>
+                    new MarathonGroup(
+                        scopedName(this, id.slice(1)),
+                        { server: deploymentArgs(args).server, groupId: id, dependencies, members, enforceRole },
+                        { parent: this, dependsOn: [...service.ready] },
+                    ),
+            );
+        this.#resources = new OrderedResources(args.program, (item, dependencies) =>
+            createMarathonItem(item, args, { parent: this, dependsOn: this.waitFor(item, dependencies, args) }, items),
         );
-        const volumeApps = items.filter(({ definition }) => isResident(definition)).map(({ id }) => id);
-        const resources = createInOrder(items, (item, dependencies) =>
-            createMarathonItem(
-                item,
-                args,
-                {
-                    parent: this,
-                    dependsOn: afterPools(item, args.waitForPools, [...service.ready, ...groups, ...dependencies]),
-                },
-                volumeApps,
-            ),
-        );
-        if (args.sharesMarathon === true) this.recordOwner(args, resources);
-        this.registerOutputs({});
+        const apps = this.#resources.createAll(items);
+        for (const item of items) if (item.origin !== undefined) declareItem(item, args, this);
+        this.registerOutputs(args.sharesMarathon === true ? this.recordOwner(apps).then(() => ({})) : {});
     }
 
-    /** After the apps, so that a run which refuses one does not claim it. */
-    private recordOwner(args: MarathonWorkArgs, apps: readonly pulumi.Resource[]): void {
-        const dependencies = args.items.flatMap(({ id, isHandedOver }) => (isHandedOver ? [] : id)).sort();
+    /** Of the program's groups, only one that decides the app's role is awaited: another may depend on its members. */
+    private waitFor(item: WorkItem, dependencies: readonly pulumi.Resource[], { groups }: Pick<WorkPlan, "groups">) {
+        const { service, program, waitForPools } = this.#args;
+        const enforcing = groups.flatMap(({ id, enforceRole, origin }) =>
+            origin !== undefined && enforceRole === true && item.id.startsWith(`${id}/`)
+                ? (program?.find(origin) ?? [])
+                : [],
+        );
+        return afterPools(item, waitForPools, [...service.ready, ...this.#groups, ...enforcing, ...dependencies]);
+    }
+
+    /** For an app or pod of the program. @param item undefined if `work` lacks it */
+    public complete(item: WorkItem | undefined, work: WorkPlan): Completion {
+        const inputs = itemInputs(item, this.#args, work.items);
+        if (item === undefined) return { inputs };
+        const dependencies = this.waitFor(item, this.#resources.listDependencies(item, work.items), work);
+        const dependsOn = Promise.all([dependencies, waitForBalancers(item, this.#args)]).then(([all]) => all);
+        return { inputs, definition: item.definition, dependsOn };
+    }
+
+    /**
+     * After the apps, so that a run which refuses one does not claim it. Until then the group is no child of the site, on which a
+     * program's app may depend.
+     */
+    private async recordOwner(apps: readonly pulumi.Resource[]): Promise<void> {
+        const args = this.#args;
+        await Promise.allSettled(apps.map(waitForRegistration));
+        const { items } = (await args.program?.waitForApps()) ?? args;
+        const dependencies = items.flatMap(({ id, isHandedOver }) => (isHandedOver ? [] : id)).sort();
         if (dependencies.length === 0) return;
         const groupId = ownerGroupOf(
             { project: pulumi.getProject(), stack: pulumi.getStack() },
             args.cluster ?? "site",
         );
-        const deployed = Promise.allSettled(apps.map(waitForRegistration)).then(() => undefined);
         new MarathonGroup(
             scopedName(this, "pulumi-mesos-owner"),
             { server: deploymentArgs(args).server, groupId, dependencies },
-            { parent: this, dependsOn: waitWithoutDependency(deployed) },
+            { parent: this },
         );
     }
 }

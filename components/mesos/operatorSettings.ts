@@ -20,22 +20,24 @@ export interface OperatorSettingsArgs extends Pick<WorkPlan, "quotas" | "weights
     readonly pools: ReadonlyMap<string, pulumi.Resource>;
 }
 
+/** The pools that a quota waits for: Mesos refuses guarantees for more than its agents have. */
+export const listQuotaPools = (
+    { guarantees }: WorkPlan["quotas"][number],
+    pools: OperatorSettingsArgs["pools"],
+): pulumi.Resource[] => (Object.keys(guarantees).length > 0 ? [...pools.values()] : []);
+
 /** Quotas, weights, maintenance windows and reservations of the cluster. */
-export class OperatorSettings extends pulumi.ComponentResource {
+class OperatorSettings extends pulumi.ComponentResource {
     public constructor(name: string, args: OperatorSettingsArgs, opts?: pulumi.ComponentResourceOptions) {
         super("pulumi-mesos:mesos:OperatorSettings", name, {}, adoptImported(opts));
         const { masters, quotas, weights, maintenance, reservations, after } = args;
         const options = { parent: this, dependsOn: [...after] };
-        // Mesos refuses guarantees for more than its agents have.
-        const afterAgents = { ...options, dependsOn: [...after, ...args.pools.values()] };
-        for (const quota of quotas) {
-            const hasGuarantees = Object.keys(quota.guarantees).length > 0;
+        for (const quota of quotas)
             new MesosQuota(
                 scopedName(this, quota.role),
                 { ...masters, ...quota },
-                hasGuarantees ? afterAgents : options,
+                { parent: this, dependsOn: [...after, ...listQuotaPools(quota, args.pools)] },
             );
-        }
         for (const { role, weight } of weights)
             new MesosWeight(scopedName(this, role), { ...masters, role, weight }, options);
         for (const { name: window, machines, start, durationSec } of maintenance)
@@ -74,4 +76,16 @@ export class OperatorSettings extends pulumi.ComponentResource {
             },
         );
     }
+}
+
+/** @returns no component if the site has no settings but those that its program registers */
+export function createOperatorSettings(
+    name: string,
+    args: OperatorSettingsArgs,
+    opts: pulumi.ComponentResourceOptions,
+): pulumi.Resource[] {
+    const quotas = args.quotas.filter(({ origin }) => origin === undefined);
+    const weights = args.weights.filter(({ origin }) => origin === undefined);
+    const count = quotas.length + weights.length + args.maintenance.length + args.reservations.length;
+    return count === 0 ? [] : [new OperatorSettings(name, { ...args, quotas, weights }, opts)];
 }

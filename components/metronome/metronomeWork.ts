@@ -1,13 +1,16 @@
 import * as pulumi from "@pulumi/pulumi";
 import { MetronomeJob, MetronomeSchedule } from "../../provider/sdk";
+import type { Work } from "../../site/plan/work";
 import type { JobItem } from "../../site/plan/workItems";
 import { adoptImported } from "../shared/imported";
 import type { IScheduler } from "../shared/schedulerService";
 import {
     afterPools,
-    createInOrder,
+    type Completion,
     fillDefinition,
+    OrderedResources,
     type PoolWait,
+    type ProgramResources,
     type RoutedServer,
     type SecretLookup,
     serverArgs,
@@ -23,6 +26,8 @@ export interface MetronomeWorkArgs {
     readonly service: IScheduler;
     /** @default - changes of pools are not awaited */
     readonly waitForPools?: PoolWait;
+    /** @default - the stack file declares all jobs */
+    readonly program?: ProgramResources;
 }
 
 /** Registers one job, and its schedule if it has one. */
@@ -43,15 +48,26 @@ export function createMetronomeJob(
 
 /** The site's jobs on one Metronome, with their schedules. A job is created after those that it depends on. */
 export class MetronomeWork extends pulumi.ComponentResource {
+    readonly #args: MetronomeWorkArgs;
+    readonly #resources: OrderedResources<JobItem>;
+
     public constructor(name: string, args: MetronomeWorkArgs, opts?: pulumi.ComponentResourceOptions) {
         super("pulumi-mesos:metronome:MetronomeWork", name, {}, adoptImported(opts));
-        const { jobs, service } = args;
-        createInOrder(jobs, (job, dependencies) =>
-            createMetronomeJob(job, args, {
-                parent: this,
-                dependsOn: afterPools(job, args.waitForPools, [...service.ready, ...dependencies]),
-            }),
+        this.#args = args;
+        this.#resources = new OrderedResources(args.program, (job, dependencies) =>
+            createMetronomeJob(job, args, { parent: this, dependsOn: this.waitFor(job, dependencies) }),
         );
+        this.#resources.createAll(args.jobs);
         this.registerOutputs({});
+    }
+
+    private waitFor(job: JobItem, dependencies: readonly pulumi.Resource[]): Promise<pulumi.Resource[]> {
+        return afterPools(job, this.#args.waitForPools, [...this.#args.service.ready, ...dependencies]);
+    }
+
+    /** For a job of the program. @param work the plan that has it */
+    public complete(job: JobItem, { jobs }: Work): Completion {
+        const dependsOn = this.waitFor(job, this.#resources.listDependencies(job, jobs));
+        return { definition: job.definition, dependsOn };
     }
 }

@@ -8,7 +8,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { nameOf } from "../../provider/urn";
 import { type Deployment, emptyDeployment } from "../../site/change/volumes/deployment";
-import { listSiteNames, SEPARATOR } from "../../site/deployed/record";
+import { isProgramWork, listServerSources, listSiteNames, SEPARATOR } from "../../site/deployed/record";
 
 export interface Scope {
     /** @default - the site has no name, and its resources have no prefix */
@@ -63,13 +63,15 @@ export const inheritScope: pulumi.ResourceTransformation = (args) => {
     return scope === undefined || scopes.has(args.resource) ? undefined : applyScope(scope, args);
 };
 
-/** The resources of a state that belong to a site. The site without a name has all that no other has. */
+/** The resources of a state that belong to a site, with the program's work on it. The site without a name has all that no other has. */
 export function selectResources(
     scope: Scope | undefined,
     resources: readonly RecordedResource[],
 ): readonly RecordedResource[] {
-    const belongsTo = (sites: readonly string[], { urn }: RecordedResource): boolean =>
-        sites.some((site) => nameOf(urn).startsWith(site + SEPARATOR));
+    const belongsTo = (sites: readonly string[], resource: RecordedResource): boolean =>
+        [resource.urn, ...(isProgramWork(resource) ? listServerSources(resource) : [])].some((urn) =>
+            sites.some((site) => nameOf(urn).startsWith(site + SEPARATOR)),
+        );
     if (scope?.name !== undefined) {
         const names = [scope.name, ...scope.formerNames];
         return resources.filter((resource) => belongsTo(names, resource));

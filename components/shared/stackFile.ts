@@ -5,7 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { findProjectFolder, isRelativePath, isSshFile, resolveLocalPath } from "../../clients/localPath";
 import { asObject, isObject } from "../../common/json";
 import { formatCommand } from "../../common/commandText";
-import { type Issue, makeIssue } from "../../common/issue";
+import { type Issue, makeIssue, summarizeIssue } from "../../common/issue";
 import { readRunContext } from "../../common/runContext";
 import {
     formatIssues,
@@ -27,6 +27,7 @@ import { expandHome } from "../../site/load";
 import { fitMesosLaunchers } from "../../site/plan/launchers";
 import { zookeeperSecret } from "../../site/plan/principals";
 import { listAllWork } from "../../site/plan/work";
+import type { ProgramWork } from "../../site/programWork";
 import type { SiteDeclaration } from "../../site/schema";
 import { listKeptValues, withKeptValues } from "../../site/upgrade";
 import { findProjectRoot } from "./projectRoot";
@@ -35,9 +36,9 @@ import { warnOfIssues } from "./warnings";
 
 export type { SiteDeclaration };
 
-export const makeError = (issues: readonly Issue[]): pulumi.RunError =>
+export const makeError = (issues: readonly Issue[], outcome = "nothing was changed"): pulumi.RunError =>
     new pulumi.RunError(
-        `the site of stack ${pulumi.getStack()} has ${issues.length} error${issues.length === 1 ? "" : "s"}; nothing was changed\n${formatIssues(issues)}`,
+        `the site of stack ${pulumi.getStack()} has ${issues.length} error${issues.length === 1 ? "" : "s"}; ${outcome}\n${formatIssues(issues)}`,
     );
 
 function logWarnings(warnings: readonly Issue[]): void {
@@ -54,11 +55,15 @@ export interface SiteSource {
     readonly locate?: (issues: readonly Issue[]) => readonly Issue[];
     /** From OpenStack, for a site that is planned a second time. Its warnings are not repeated. @default - those of the state */
     readonly addresses?: Place["addresses"];
+    /** @default - none */
+    readonly program?: ProgramWork;
+    /** What its errors say about the run. @default "nothing was changed" */
+    readonly outcome?: string;
 }
 
 export type PlannedSite = Extract<PlanResult, { plan: unknown }> &
-    Required<Omit<SiteSource, "declaration" | "addresses">> &
-    Pick<SiteSource, "addresses"> & {
+    Required<Pick<SiteSource, "secrets" | "state" | "locate">> &
+    Pick<SiteSource, "addresses" | "program" | "outcome"> & {
         /** @default - the site is not declared in the stack file */
         readonly source?: StackSource;
     };
@@ -101,7 +106,8 @@ function keepDeployed(config: unknown, state: StackState): unknown {
 }
 
 /** @throws {pulumi.RunError} with every error in the declaration */
-export function readSite({ declaration, secrets, state, addresses, locate: locateInProgram }: SiteSource): PlannedSite {
+export function readSite(given: SiteSource): PlannedSite {
+    const { declaration, secrets, state, addresses, program, outcome, locate: locateInProgram } = given;
     const root = findProjectRoot();
     const merged = mergeSiteFiles(declaration ?? readDeclaration(), root);
     const inFile = declaration === undefined ? readStackSource() : undefined;
@@ -113,14 +119,15 @@ export function readSite({ declaration, secrets, state, addresses, locate: locat
     const result = planSite(keepDeployed(config, state), state.resources, root, addresses, {
         root,
         config: readPlainValue,
+        program,
     });
-    if ("issues" in result) throw makeError(locate(result.issues));
+    if ("issues" in result) throw makeError(locate(result.issues), outcome);
     const secretIssues = checkGivenSecrets(result.plan.secrets, secrets.text);
     if (secretIssues.length > 0) throw makeError(secretIssues);
     if (addresses === undefined)
         logWarnings(locate([...(source?.stack.warnings ?? merged.warnings), ...result.plan.warnings]));
     const plan = fitMesosLaunchers(result.plan, secrets.text(zookeeperSecret));
-    return { ...result, plan, source, secrets, state, locate, addresses };
+    return { ...result, plan, source, secrets, state, locate, addresses, program, outcome };
 }
 
 function warnOfJobDeletions(work: WorkPlan, state: StackState): void {
@@ -129,7 +136,7 @@ function warnOfJobDeletions(work: WorkPlan, state: StackState): void {
 }
 
 /** @throws {pulumi.RunError} with every error in apps, jobs, quotas, other settings of the masters, and scripts for hosts */
-export function readWork({ site, plan, source, secrets, state, locate, addresses }: PlannedSite): {
+export function readWork({ site, plan, source, secrets, state, locate, addresses, program, outcome }: PlannedSite): {
     readonly work: WorkPlan;
     readonly setup: readonly HostSetupPlan[];
 } {
@@ -141,14 +148,33 @@ export function readWork({ site, plan, source, secrets, state, locate, addresses
             config: readPlainValue,
             numberText: (source ?? readStackSource())?.stack.values.numberText,
             hasSecret: (name) => secrets.value(name) !== undefined,
+            program,
         },
         state,
     );
-    if ("issues" in result) throw makeError(locate(result.issues));
+    if ("issues" in result) throw makeError(locate(result.issues), outcome);
     if (addresses !== undefined) return result;
     logWarnings(locate([...result.work.warnings, ...result.work.backupGaps]));
     if (pulumi.runtime.isDryRun()) warnOfJobDeletions(result.work, state);
     return result;
+}
+
+/**
+ * Plans the work of a site again, when more of its program's resources are known.
+ *
+ * @param first the site as it was registered
+ * @param earlier the work whose warnings have been shown
+ * @throws {pulumi.RunError} with every error in the work
+ */
+export function rereadWork(source: SiteSource, first: PlannedSite, earlier: WorkPlan): WorkPlan {
+    const addresses = first.site.place?.addresses ?? {};
+    const again = readSite({ ...source, addresses, outcome: "the work that has waited for Outputs was not deployed" });
+    // The hosts back up only the data that the first plan had.
+    const { work } = readWork({ ...again, site: { ...again.site, appData: first.site.appData } });
+    const list = ({ warnings, backupGaps }: WorkPlan): Issue[] => [...warnings, ...backupGaps];
+    const shown = new Set(list(earlier).map(summarizeIssue));
+    logWarnings(again.locate(list(work).filter((issue) => !shown.has(summarizeIssue(issue)))));
+    return work;
 }
 
 /**

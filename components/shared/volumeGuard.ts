@@ -48,10 +48,8 @@ interface GuardedSite {
     readonly resources: readonly RecordedResource[];
 }
 
-const currentRun = oncePerRun(() => ({ isGuarded: false }));
-
 /** Where nothing checks the run, resources with volumes need Pulumi's protection. */
-export const areVolumesGuarded = (): boolean => currentRun().isGuarded;
+export const areVolumesGuarded = (): boolean => !(readOwnResources() instanceof Error);
 
 function findRisks({ plan, owner, resources }: GuardedSite, failed: readonly string[]): VolumeRisk[] {
     if (isRunFor("repair")) return [];
@@ -166,7 +164,6 @@ export function guardVolumes(
             );
         return passConsents;
     }
-    currentRun().isGuarded = true;
     const resources = selectResources(findScope(owner), state).map(asApplied);
     return resources.some(({ type }) => type.startsWith("mesos:"))
         ? (failed) => checkRun({ plan, data, owner, resources }, failed)

@@ -4,6 +4,8 @@ import { isObject, type Json, type JsonObject } from "../../common/json";
 import type { ServerArgs } from "../../provider/sdk";
 import { secretsIn } from "../../site/plan/secrets";
 import type { ServerPlan } from "../../site/plan/types";
+import type { WorkPlan } from "../../site/plan/work";
+import type { FromProgram } from "../../site/programWork";
 import { fillMarks } from "./secrets";
 
 /** Reads a secret of the site or of the stack's configuration. */
@@ -36,27 +38,57 @@ export const endpointArgs = (plan: RoutedServer, secret: SecretLookup): ServerAr
     ...accessArgs(plan, secret),
 });
 
-/**
- * Creates one resource for each item, those in its `after` first.
- *
- * @param create receives an item and the resources of the items in its `after`
- */
-export function createInOrder<T extends { readonly name: string; readonly after: readonly string[] }>(
-    items: readonly T[],
-    create: (item: T, dependencies: pulumi.Resource[]) => pulumi.Resource,
-): pulumi.Resource[] {
-    const itemsByName = new Map(items.map((item) => [item.name, item]));
-    const resources = new Map<string, pulumi.Resource>();
-    const findOrCreate = (name: string): pulumi.Resource => {
-        const existing = resources.get(name);
-        if (existing !== undefined) return existing;
-        const item = itemsByName.get(name);
-        if (item === undefined) throw new Error(`the plan has no item ${name}`);
-        const resource = create(item, item.after.map(findOrCreate));
-        resources.set(name, resource);
+/** The resources that a program has declared on its site. */
+export interface ProgramResources {
+    /** @param origin as the plan has it */
+    find(origin: number): pulumi.Resource;
+    /** @returns the plan with their final definitions, when the apps and pods that are declared so far are deployed */
+    waitForApps(): Promise<WorkPlan>;
+}
+
+/** What a site adds to such a resource. */
+export interface Completion {
+    /** @default - none */
+    readonly inputs?: pulumi.Inputs;
+    /** With the site's defaults. @default - as declared */
+    readonly definition?: JsonObject;
+    /** @default - nothing */
+    readonly dependsOn?: pulumi.Resource[] | Promise<pulumi.Resource[]>;
+}
+
+interface OrderedItem extends FromProgram {
+    readonly name: string;
+    readonly after: readonly string[];
+}
+
+/** The resources of a site's apps or jobs. Each is created once, after those in its `after`; a program has created its own. */
+export class OrderedResources<T extends OrderedItem> {
+    private readonly created = new Map<string, pulumi.Resource>();
+
+    /** @param create receives an item and the resources of the items in its `after` */
+    public constructor(
+        private readonly program: ProgramResources | undefined,
+        private readonly create: (item: T, dependencies: pulumi.Resource[]) => pulumi.Resource,
+    ) {}
+
+    /** @returns the resources that are not the program's */
+    public createAll(items: readonly T[]): pulumi.Resource[] {
+        return items.filter(({ origin }) => origin === undefined).map((item) => this.findOrCreate(item, items));
+    }
+
+    /** The work of workloads is not among the items, and is not awaited. */
+    public listDependencies({ after }: T, items: readonly T[]): pulumi.Resource[] {
+        if (after.length === 0) return [];
+        const byName = new Map(items.map((item) => [item.name, item]));
+        return after.flatMap((name) => byName.get(name) ?? []).map((item) => this.findOrCreate(item, items));
+    }
+
+    private findOrCreate(item: T, items: readonly T[]): pulumi.Resource {
+        const existing = item.origin === undefined ? this.created.get(item.name) : this.program?.find(item.origin);
+        const resource = existing ?? this.create(item, this.listDependencies(item, items));
+        this.created.set(item.name, resource);
         return resource;
-    };
-    return items.map(({ name }) => findOrCreate(name));
+    }
 }
 
 /** Replaces the marks of secrets in a definition. Only texts with secrets become secrets, so a preview shows the others. */

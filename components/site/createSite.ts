@@ -4,6 +4,7 @@ import { parseConsents } from "../../common/consent";
 import { readRunContext } from "../../common/runContext";
 import { encodeFact } from "../../provider/facts";
 import { requirePlugin } from "../../provider/sdk/pluginEntry";
+import type { SitePlan } from "../../site";
 import { checkRenames } from "../../site/change/hostRename";
 import { findAbsentHosts, keepMembers, listAssigned, type Membership, withFates } from "../../site/plan/elastic";
 import { routeToScheduler } from "../../site/plan/routes";
@@ -15,13 +16,14 @@ import { warnAboutLostWork } from "../shared/lostWork";
 import { hasEngine } from "../shared/ownState";
 import { guardPackages } from "../shared/packageGuard";
 import { guardRemovals } from "../shared/removalGuard";
-import { findScope } from "../shared/scope";
+import { findScope, type Scope } from "../shared/scope";
 import { guardSecrets } from "../shared/secretGuard";
 import {
     makeError,
     type PlannedSite,
     readSite,
     readWork,
+    rereadWork,
     requireOwnKeys,
     requireSecrets,
     type SiteSource,
@@ -96,6 +98,17 @@ export function keepMessage(error: unknown): never {
 }
 
 /**
+ * The plan of a site that is not registered yet, without its warnings.
+ *
+ * @returns undefined if OpenStack assigns some of its addresses
+ * @throws {pulumi.RunError} with every error in the declaration
+ */
+export function planEarly(source: Omit<SiteSource, "state">, scope: Scope): SitePlan | undefined {
+    const { plan } = readSite({ ...source, state: stateOf(scope), addresses: {} });
+    return listAssigned(plan.openstack).length > 0 ? undefined : keepMembers(plan, readMembers(plan));
+}
+
+/**
  * @returns a promise if elastic pools are compared with the cloud, or if OpenStack assigns addresses: their ports then come first, and the
  * site is planned again if one is new
  * @throws {pulumi.RunError} with every error in the declaration, before any resource is registered
@@ -113,18 +126,12 @@ export function createSite(source: Omit<SiteSource, "state">, given: Layout): Si
     requireOwnKeys(site);
     remindOfBackup(site);
     const registerWith = (hosts: Membership): Site | Promise<Site> =>
-        registerSite(completePlans(site, hosts, declared), given, (addresses) =>
-            completePlans(readSite({ ...source, state, addresses }), hosts),
-        );
+        registerSite(completePlans(site, hosts, declared), given, { ...source, state }, hosts);
     const reviewed = reviewMembers(site, declared.work, given.owner);
     return reviewed === undefined ? registerWith({ hosts: members }) : reviewed.then(registerWith).catch(keepMessage);
 }
 
-function registerSite(
-    draft: Plans,
-    given: Layout,
-    planAgain: (addresses: SiteSource["addresses"]) => Plans,
-): Site | Promise<Site> {
+function registerSite(draft: Plans, given: Layout, source: SiteSource, hosts: Membership): Site | Promise<Site> {
     const { site } = draft;
     const missing = new MissingAddresses();
     const isWaiting = listAssigned(draft.plan.openstack).length > 0;
@@ -144,8 +151,11 @@ function registerSite(
     const checkPackages = guardPackages(run, layout.owner, warnAboutLostWork(run, layout.owner, checkRemovals));
     const checkVolumes = guardHosts(run, layout.owner, guardSecrets(run, site.secrets, layout.owner, checkPackages));
     const cloud = openCloud(draft, layout, checkVolumes);
-    const register = (plans: Plans): Site =>
-        notePresentServers(new Site({ ...plans, cloud, checkVolumes, missing }, layout), layout.owner);
+    const register = (plans: Plans): Site => {
+        const planWork: PreparedSite["planWork"] = (program, earlier) =>
+            rereadWork({ ...source, program }, plans.site, earlier);
+        return notePresentServers(new Site({ ...plans, cloud, checkVolumes, missing, planWork }, layout), layout.owner);
+    };
     if (cloud === undefined || !isWaiting) return register(draft);
     layout.releaseOwner?.();
     return cloud
@@ -155,7 +165,7 @@ function registerSite(
             const isAsRecorded = [...ports].every(
                 ([host, { address }]) => site.site.place?.addresses[host] === address,
             );
-            const plans = isAsRecorded ? draft : planAgain(addresses);
+            const plans = isAsRecorded ? draft : completePlans(readSite({ ...source, addresses }), hosts);
             missing.note(plans.plan, ports);
             return register(plans);
         })

@@ -19,9 +19,10 @@ import { createServices } from "../shared/serviceGroup";
 import { createEnsemble } from "../zookeeper/ensemble";
 import { type SecretInputs, SiteInputs } from "./inputs";
 import type { partTypes } from "./partTypes";
-import { requireBeforeEnd, waitForProgramEnd } from "./programEnd";
+import { SiteDeadline } from "./programEnd";
 import { createProgramSite, type ProgramSite, SiteOutputs } from "./programSite";
 import type { Layout } from "./site";
+import { SiteWork } from "./siteWork";
 import { keepMessage } from "./createSite";
 import { failOnceUnderMocks } from "./underMocks";
 
@@ -39,6 +40,7 @@ const toClusterName = (name: string): string =>
 export class SiteDraft {
     public readonly created: Promise<ProgramSite>;
     public readonly outputs: SiteOutputs;
+    public readonly deadline = new SiteDeadline();
     private readonly scope: Scope;
     /** All but hosts and pools. */
     private readonly fields: Record<string, unknown>;
@@ -48,8 +50,10 @@ export class SiteDraft {
     /** By the path of their section in the declaration. */
     private readonly parts = new Map<string, pulumi.Resource>();
     private readonly origins: Record<string, string>;
-    private readonly delays: Promise<unknown>[] = [waitForProgramEnd()];
-    private isClosed = false;
+    private readonly work = new SiteWork(
+        () => this.created,
+        () => this.fields,
+    );
     private releaseOwner: (() => void) | undefined;
 
     /** @param name the prefix of all resource names */
@@ -58,12 +62,12 @@ export class SiteDraft {
         { givenSecrets, ...settings }: { readonly givenSecrets?: SecretInputs },
         opts: pulumi.ResourceOptions,
     ) {
-        this.fields = omitUndefined(settings);
+        this.fields = { cluster: toClusterName(name), ...omitUndefined(settings) };
         this.givenSecrets = { ...givenSecrets };
         this.origins = { "": `ComponentSite "${name}"` };
         this.scope = createScope(name, opts);
-        this.created = failOnceUnderMocks(requireBeforeEnd(name, this.create()).catch(keepMessage));
-        this.outputs = new SiteOutputs(this.created);
+        this.created = failOnceUnderMocks(this.deadline.plan(name, () => this.create()).catch(keepMessage));
+        this.outputs = new SiteOutputs(this.created, this.work);
     }
 
     public get hasMasters(): boolean {
@@ -82,24 +86,12 @@ export class SiteDraft {
         return Promise.race([checked, new Promise<void>((resolve) => (this.releaseOwner ??= resolve))]);
     }
 
-    private requireOpen(title: string): void {
-        if (this.isClosed)
-            throw new pulumi.RunError(
-                `${title} comes after its site was planned\n  fix: declare it without waiting for a site's outputs; in a test or with the Automation API, pass the code that declares it to site.waitFor()`,
-            );
-    }
-
-    public waitFor(work: Promise<unknown>): void {
-        this.requireOpen("the call of waitFor()");
-        this.delays.push(work);
-    }
-
     /**
      * @param title for messages, e.g. `AgentPool "work"`
      * @throws {pulumi.RunError} if it is too late, or the site has such a part
      */
     public addPart(path: PartPath, title: string, component: pulumi.Resource, fields: object): void {
-        this.requireOpen(title);
+        this.deadline.requireOpen(title);
         const key = formatPath(path);
         const other = this.origins[key];
         if (other !== undefined)
@@ -121,7 +113,7 @@ export class SiteDraft {
                 `the site has two hosts called ${host.name}\n  fix: declare the host once and pass it to every component, or rename one`,
             );
         const { title, bastion } = host.declaration;
-        this.requireOpen(title);
+        this.deadline.requireOpen(title);
         this.hosts.set(host.name, host);
         this.origins[formatPath(["hosts", host.name])] = title;
         if (host.component !== undefined) enterScope(host.component, this.scope);
@@ -130,19 +122,12 @@ export class SiteDraft {
     }
 
     private async create(): Promise<ProgramSite> {
-        // The list may grow meanwhile.
-        for (const delay of this.delays) await delay;
-        this.isClosed = true;
-        // The components after the error were never declared, so the plan would be incomplete.
-        if (pulumi.log.hasErrors())
-            throw new pulumi.RunError("the site was not planned, because the program has failed");
         const ensemble = this.requireEnsemble();
         if (!this.hasMasters) this.assumeMasters();
-        const cluster = (this.fields["cluster"] ?? toClusterName(this.name)) as pulumi.Input<string>;
+        const cluster = this.fields["cluster"] as pulumi.Input<string>;
         const hosts = Object.fromEntries([...this.hosts].map(([name, { declaration }]) => [name, declaration.fields]));
         const cloud = await completeCloud(this.fields["openstack"], [...this.hosts.values()], cluster);
         const declaration = {
-            cluster,
             ...this.fields,
             openstack: cloud.openstack,
             hosts: { ...hosts, ...cloud.hosts },
@@ -150,7 +135,13 @@ export class SiteDraft {
         };
         const inputs = new SiteInputs(this.name, declaration, this.givenSecrets);
         await inputs.resolve();
-        return createProgramSite(inputs, this.scope, { ...this.createLayout(ensemble), cloud }, this.origins);
+        return createProgramSite(
+            inputs,
+            this.scope,
+            { ...this.createLayout(ensemble), cloud },
+            this.origins,
+            this.work,
+        );
     }
 
     private requireEnsemble(): pulumi.Resource {

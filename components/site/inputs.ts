@@ -49,19 +49,19 @@ const placeholders: Readonly<Record<string, string>> = {
     external: "ID",
 };
 
-const isPlainObject = (value: unknown): value is Record<string, unknown> =>
+export const isPlainObject = (value: unknown): value is Record<string, unknown> =>
     typeof value === "object" &&
     value !== null &&
     Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null;
 
-const isPending = (value: unknown): boolean =>
+export const isPending = (value: unknown): boolean =>
     pulumi.Output.isInstance(value) || typeof (value as { then?: unknown } | null | undefined)?.then === "function";
 
 /** The SDK's types have no Output of `unknown`. */
 const toOutput = (input: unknown): pulumi.Output<object> => pulumi.output(input as object);
 
 /** Copies lists and plain objects, and replaces everything else in them. */
-function mapLeaves(value: unknown, replace: (leaf: unknown, path: Path) => unknown, path: Path = []): unknown {
+export function mapLeaves(value: unknown, replace: (leaf: unknown, path: Path) => unknown, path: Path = []): unknown {
     if (isPending(value)) return replace(value, path);
     if (Array.isArray(value)) return value.map((item, index) => mapLeaves(item, replace, [...path, index]));
     if (!isPlainObject(value)) return replace(value, path);
@@ -79,7 +79,7 @@ export function tieTexts<T>(value: T, findSources: (text: string) => pulumi.Outp
     }) as T;
 }
 
-function listPending(value: unknown): { readonly input: unknown; readonly path: Path }[] {
+export function listPending(value: unknown): { readonly input: unknown; readonly path: Path }[] {
     const found: { input: unknown; path: Path }[] = [];
     mapLeaves(value, (input, path) => isPending(input) && found.push({ input, path }));
     return found;

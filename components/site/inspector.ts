@@ -1,4 +1,5 @@
 /** How a verb learns of a program's sites, when it runs the program without an engine (`cli/program`). */
+import type { ProgramWork } from "../../site/programWork";
 
 /** Stands for a secret of the configuration that was not decrypted. It is valid JSON, because programs may parse it. */
 export const UNREAD_SECRET = '"a secret that was not decrypted"';
@@ -6,8 +7,9 @@ export const UNREAD_SECRET = '"a secret that was not decrypted"';
 export interface InspectedSite {
     /** The prefix of its resource names. @default - it has none */
     readonly name?: string;
-    /** As under `pulumi-mesos:site` in a stack file, with placeholders for unknown values. */
-    readonly declaration: unknown;
+    /** As under `pulumi-mesos:site` in a stack file, with placeholders for unknown values. @default - that of the stack file */
+    readonly declaration?: unknown;
+    readonly work: ProgramWork;
     readonly givenSecrets: Readonly<Record<string, string | undefined>>;
     readonly origins: Origins;
 }
@@ -23,7 +25,8 @@ export function findOrigin(origins: Origins, path: string): string | undefined {
 export interface Inspector {
     /** The value that a field had in the last `up`. */
     recall(site: string | undefined, path: readonly (string | number)[]): unknown;
-    report(site: InspectedSite): void;
+    /** @param describe is called when the program has ended, and has declared all of its work */
+    report(describe: () => InspectedSite): void;
 }
 
 /** The verb and the program each have their own copy of this module. */

@@ -12,19 +12,18 @@ import { findInspector } from "./inspector";
 const PAUSE_MS = 250;
 
 const waiting = new Set<() => void>();
-/** Sites that wait for Outputs. */
-const unplanned = new Set<{ readonly name: string }>();
+/** Sites and their work that wait for Outputs. */
+const unfinished = new Set<{ readonly message: string }>();
 let wasIdle = false;
 
 process.prependListener("beforeExit", () => {
     wasIdle = true;
-    const [stuck] = unplanned;
-    if (waiting.size === 0 && stuck !== undefined && !pulumi.log.hasErrors()) {
-        unplanned.clear();
-        // Otherwise the engine would take the site for removed.
-        throw new pulumi.RunError(
-            `the site "${stuck.name}" waits for a value that never comes\n  fix: take none of its inputs from its own outputs, or from those of its OpenStackHosts`,
-        );
+    const [stuck] = unfinished;
+    // Without a monitor, the engine has ended the run.
+    if (waiting.size === 0 && stuck !== undefined && !pulumi.log.hasErrors() && pulumi.runtime.hasMonitor()) {
+        unfinished.clear();
+        // Otherwise the engine would take the resources for removed.
+        throw new pulumi.RunError(stuck.message);
     }
     for (const resume of waiting) setImmediate(resume);
 });
@@ -35,7 +34,7 @@ function ownsProcess(): boolean {
     return isStartedByEngine || findInspector() !== undefined;
 }
 
-export function waitForProgramEnd(): Promise<void> {
+function waitForProgramEnd(): Promise<void> {
     return new Promise((resolve) => {
         const resume = (): void => {
             waiting.delete(resume);
@@ -47,9 +46,45 @@ export function waitForProgramEnd(): Promise<void> {
     });
 }
 
-/** Fails the run if the program ends before `work` does. */
-export function requireBeforeEnd<T>(name: string, work: Promise<T>): Promise<T> {
-    const site = { name };
-    unplanned.add(site);
-    return work.finally(() => unplanned.delete(site));
+/** Fails the run with the message if the program ends before `work` does. */
+export function requireBeforeEnd<T>(message: string, work: Promise<T>): Promise<T> {
+    const entry = { message };
+    unfinished.add(entry);
+    return work.finally(() => unfinished.delete(entry));
+}
+
+/** The time in which a program can add to a site. */
+export class SiteDeadline {
+    private readonly delays: Promise<unknown>[] = [waitForProgramEnd()];
+    private isClosed = false;
+
+    /** @param title of what is added, for the message */
+    public requireOpen(title: string): void {
+        if (this.isClosed)
+            throw new pulumi.RunError(
+                `${title} comes after its site was planned\n  fix: declare it without waiting for a site's outputs; in a test or with the Automation API, pass the code that declares it to site.waitFor()`,
+            );
+    }
+
+    public waitFor(work: Promise<unknown>): void {
+        this.requireOpen("the call of waitFor()");
+        this.delays.push(work);
+    }
+
+    /** Plans the site when that time is over. */
+    public plan<T>(name: string, create: () => Promise<T>): Promise<T> {
+        return requireBeforeEnd(
+            `the site "${name}" waits for a value that never comes\n  fix: take none of its inputs from its own outputs, or from those of its OpenStackHosts`,
+            this.close().then(create),
+        );
+    }
+
+    private async close(): Promise<void> {
+        // The list may grow meanwhile.
+        for (const delay of this.delays) await delay;
+        this.isClosed = true;
+        // What comes after the error was never declared, so the plan would be incomplete.
+        if (pulumi.log.hasErrors())
+            throw new pulumi.RunError("the site was not planned, because the program has failed");
+    }
 }

@@ -2,15 +2,18 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Issue } from "../../common/issue";
 import type { MarathonServerInput, MastersInput, ServerInput } from "../../provider/sdk";
+import { markAddresses } from "../../provider/sdk/siteMark";
 import { SITE_RECORD, type SiteRecord } from "../../site/deployed/record";
 import { withDependencies } from "../shared/outputs";
 import type { Scope } from "../shared/scope";
 import { makeError } from "../shared/stackFile";
 import { serverArgs } from "../shared/work";
+import type { WorkloadOutputs } from "../workload";
 import { createSite } from "./createSite";
 import type { SiteInputs } from "./inputs";
 import { findInspector, findOrigin, type Origins } from "./inspector";
 import type { Layout, Site } from "./site";
+import type { SiteWork } from "./siteWork";
 import { requireStackFileSite } from "./stackFileSite";
 
 export interface ProgramSite {
@@ -27,6 +30,7 @@ export function createProgramSite(
     scope: Scope,
     layout: Layout,
     origins: Origins,
+    work: SiteWork,
 ): ProgramSite | Promise<ProgramSite> {
     const { declaration, secrets } = inputs;
     const locate = (issues: readonly Issue[]): Issue[] =>
@@ -36,10 +40,18 @@ export function createProgramSite(
         }));
     if (inputs.issues.length > 0) throw makeError(locate(inputs.issues));
     requireStackFileSite(declaration);
-    if (declaration !== undefined)
-        findInspector()?.report({ name: scope.name, declaration, givenSecrets: inputs.givenTexts, origins });
+    findInspector()?.report(() => ({
+        name: scope.name,
+        declaration,
+        givenSecrets: inputs.givenTexts,
+        origins,
+        work: work.read(),
+    }));
     scope.tie = inputs.tie;
-    const site = createSite({ declaration, secrets, locate: declaration === undefined ? undefined : locate }, layout);
+    const site = createSite(
+        { declaration, secrets, program: work.close(), locate: declaration === undefined ? undefined : locate },
+        { ...layout, program: work },
+    );
     return site instanceof Promise ? site.then((later) => ({ site: later, inputs })) : { site, inputs };
 }
 
@@ -61,7 +73,10 @@ export function recordSite({ site, inputs }: ProgramSite): pulumi.Inputs {
 
 /** Values of a site that is planned later. */
 export class SiteOutputs {
-    public constructor(private readonly created: Promise<ProgramSite>) {}
+    public constructor(
+        private readonly created: Promise<ProgramSite>,
+        private readonly work: SiteWork,
+    ) {}
 
     /** For `registerOutputs`. A site that was not planned has none. */
     public describe(select: (site: ProgramSite) => pulumi.Inputs | Promise<pulumi.Inputs>): Promise<pulumi.Inputs> {
@@ -79,11 +94,26 @@ export class SiteOutputs {
         return pulumi.output(value) as pulumi.Output<pulumi.Unwrap<T>>;
     }
 
+    /** Like {@link read}, for the addresses of servers. An app, job or quota that takes them becomes work of the site. */
+    public readAddresses<T>(
+        select: (site: Site) => T,
+        after: (site: Site) => readonly pulumi.Resource[],
+    ): pulumi.Output<pulumi.Unwrap<T>> {
+        return markAddresses(this.read(select, after), this.work.join);
+    }
+
+    public workloads(): pulumi.Output<pulumi.Unwrap<WorkloadOutputs>> {
+        return this.readAddresses(
+            (site) => site.workloads,
+            ({ schedulers }) => Object.values(schedulers).flatMap(({ ready }) => ready),
+        );
+    }
+
     /** Each field is an Output of its own: a preview that does not know the password still knows the role. */
     public server(kind: "marathon" | "metronome"): ServerInput {
         const field = <Key extends keyof ServerInput>(key: Key) => this.read((site) => readServer(site, kind)[key]);
         return {
-            urls: this.read(
+            urls: this.readAddresses(
                 (site) => readServer(site, kind).urls,
                 (site) => site.schedulers[kind]?.ready ?? [],
             ),
@@ -106,7 +136,7 @@ export class SiteOutputs {
 
     public masters(): MastersInput {
         return {
-            masters: this.read(
+            masters: this.readAddresses(
                 ({ masters }) => masters.endpoints,
                 ({ masters }) => masters.ready,
             ),

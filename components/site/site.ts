@@ -8,12 +8,13 @@ import { listElasticPools, listPoolHosts } from "../../site/plan/elastic";
 import { declaredPrincipals, principalSecret } from "../../site/plan/principals";
 import { routeTo, routeToScheduler } from "../../site/plan/routes";
 import type { WorkPlan } from "../../site/plan/work";
+import type { ProgramWork } from "../../site/programWork";
 import { Autoscaler } from "../autoscale/autoscaler";
 import { HostBackups } from "../backup/hostBackups";
 import { MarathonWork } from "../marathon/marathonWork";
 import { type AgentPoolArgs, type IAgentPool, waitForAgents } from "../mesos/agents";
 import type { IMesosMasters, MesosMastersArgs } from "../mesos/masters";
-import { OperatorSettings } from "../mesos/operatorSettings";
+import { createOperatorSettings } from "../mesos/operatorSettings";
 import { FrameworkRelays } from "../mesos/frameworkRelays";
 import { MetronomeWork } from "../metronome/metronomeWork";
 import { FrontPages } from "../monitoring/frontPages";
@@ -39,7 +40,7 @@ import type { PlannedSite } from "../shared/stackFile";
 import { readRecorded } from "../shared/stackState";
 import { TeamKeys } from "../shared/teamKeys";
 import type { VolumeCheck } from "../shared/volumeGuard";
-import { endpointArgs, type PoolWait } from "../shared/work";
+import { endpointArgs, type PoolWait, type ProgramResources } from "../shared/work";
 import { createWorkData, type DataLookup } from "../shared/workData";
 import { workloadComponents, type WorkloadOutputs, type WorkloadSite } from "../workload";
 import type { IZooKeeperEnsemble, ZooKeeperEnsembleArgs } from "../zookeeper/ensemble";
@@ -59,6 +60,8 @@ export interface Layout {
     /** @default - the program has declared no hosts of its own */
     readonly hosts?: ReadonlyMap<string, IHost & { readonly component?: pulumi.Resource }>;
     readonly cloud?: ProgramCloud;
+    /** @default - the stack file declares all work */
+    readonly program?: ProgramResources;
     /** Called if the plan needs ports first. Their project is a child of the owner, so the owner cannot wait for the plan. */
     readonly releaseOwner?: () => void;
     /** Each of these registers the resources of a part. `options` are for a new component. */
@@ -85,6 +88,8 @@ export interface PreparedSite {
     readonly cloud: SiteCloud | undefined;
     readonly checkVolumes: VolumeCheck | undefined;
     readonly missing: MissingAddresses;
+    /** Plans the work again. @param earlier its warnings are not repeated */
+    readonly planWork: (program: ProgramWork, earlier: WorkPlan) => WorkPlan;
 }
 
 /** A registered site: ZooKeeper, masters, agent pools, schedulers, monitoring, backups, and the site's work. */
@@ -113,8 +118,12 @@ export class Site {
     public readonly gate: Promise<void> | undefined;
     /** For values of the plan that leave the site: makes the texts with a missing address unknown. */
     public readonly tie: MissingAddresses["tie"];
+    public readonly work: WorkPlan;
+    public readonly planWork: PreparedSite["planWork"];
+    /** @default - the site has no such server */
+    public marathonWork?: MarathonWork;
+    public metronomeWork?: MetronomeWork;
 
-    private readonly work: WorkPlan;
     private readonly routes: Readonly<Record<"masters" | "balancers" | SchedulerKind, RouteArgs | undefined>>;
     private readonly given: GivenSecrets;
     private readonly secrets: SiteSecrets;
@@ -127,6 +136,7 @@ export class Site {
         this.given = site.secrets;
         this.plan = plan;
         this.work = work;
+        this.planWork = prepared.planWork;
         this.tie = missing.tie;
 
         const machines = createHosts(prepared, layout.hosts);
@@ -263,20 +273,15 @@ export class Site {
         const marathon = scheduler && { ...scheduler, balancers };
         const waitForPools: PoolWait = (names) =>
             Promise.all(names.flatMap((name) => this.pools.get(name) ?? []).map(waitForAgents));
-        // The site without a name has these components even if they are empty: they are in people's states.
-        const isNamed = findScope(this.layout.owner)?.name !== undefined;
-        if (marathon !== undefined && (!isNamed || work.items.length + work.groups.length > 0)) {
+        const shared = { ...work, waitForPools, program: this.layout.program };
+        if (marathon !== undefined) {
             // Apps are compared with the agents of the stack, or with those that the masters report.
             const agents = plan.pools.length === 0 ? { agents: this.mastersArgs() } : { mesos: this.mastersArgs() };
             const confirmation = { cluster: plan.cluster, confirm: plan.confirm };
-            new MarathonWork(
-                scoped("marathon"),
-                { ...work, ...marathon, ...agents, ...confirmation, waitForPools },
-                options,
-            );
+            const args = { ...shared, ...marathon, ...agents, ...confirmation };
+            this.marathonWork = new MarathonWork(scoped("marathon"), args, options);
         }
-        if (metronome !== undefined && (!isNamed || work.jobs.length > 0))
-            new MetronomeWork(scoped("metronome"), { ...work, ...metronome, waitForPools }, options);
+        this.metronomeWork = metronome && new MetronomeWork(scoped("metronome"), { ...shared, ...metronome }, options);
         const site: WorkloadSite = {
             plan: plan.workloads,
             core: { zookeeper: this.zookeeper, masters: this.masters, site: this.context },
@@ -299,17 +304,9 @@ export class Site {
 
     private createOperatorSettings(): pulumi.Resource[] {
         const { plan, work, fixedPools: pools } = this;
-        if (work.quotas.length + work.weights.length + work.maintenance.length + work.reservations.length === 0)
-            return [];
-        const args = {
-            ...work,
-            masters: this.mastersArgs(),
-            cluster: plan.cluster,
-            confirm: plan.confirm,
-            after: this.masters.ready,
-            pools,
-        };
-        return [new OperatorSettings(this.scoped("settings"), args, this.options)];
+        const { cluster, confirm } = plan;
+        const args = { ...work, masters: this.mastersArgs(), cluster, confirm, after: this.masters.ready, pools };
+        return createOperatorSettings(this.scoped("settings"), args, this.options);
     }
 
     private createScheduler(kind: SchedulerKind): IScheduler {
@@ -351,7 +348,7 @@ export class Site {
     private readonly scoped = (name: string): string => scopedName(this.layout.owner, name);
 
     /** Nothing may depend on an elastic pool: the engine would refuse to delete its agents alone. */
-    private get fixedPools(): ReadonlyMap<string, Pool> {
+    public get fixedPools(): ReadonlyMap<string, Pool> {
         const elastic = new Set(listElasticPools(this.plan).map(({ name }) => name));
         return new Map([...this.pools].filter(([name]) => !elastic.has(name)));
     }

@@ -15,6 +15,11 @@ function identify(declaration: unknown): string {
     return stableText([cluster, masters] as Json);
 }
 
+/** The program declares the site of the stack file, whether before or after its own. */
+export function useStackFileSite(): void {
+    stackFileSite().isUsed = true;
+}
+
 /** As `init --apps-of` writes it. */
 function isTeamSite(declaration: unknown): boolean {
     const { pools, masters, marathon } = asObject(declaration);
@@ -23,7 +28,7 @@ function isTeamSite(declaration: unknown): boolean {
 
 /**
  * @param declaration of a site that the program creates; undefined for that of the stack file
- * @throws {pulumi.RunError} if the stack file has a site that the program has not created so far, or that of a team
+ * @throws {pulumi.RunError} if the stack file has a site that the program does not create, or that of a team
  */
 export function requireStackFileSite(declaration: unknown): void {
     const text = pulumi.runtime.getConfig(SITE_KEY);
@@ -41,7 +46,7 @@ export function requireStackFileSite(declaration: unknown): void {
     const place = line === undefined ? file : `${file}:${line}`;
     const [declared, own] = [inFile, declaration].map((site) => asString(asObject(site)["cluster"]));
     const conflict = usage.isUsed ? "for a team's apps, but the program" : "but the program ignores it and";
-    const both = isTeam ? "" : "; to deploy both sites, call new MesosSite() before the program's other sites";
+    const both = isTeam ? "" : "; to deploy both sites, also call new MesosSite()";
     throw new pulumi.RunError(
         `${place} declares the site "${declared}", ${conflict} would deploy its own site "${own}" in this stack; no host was changed\n` +
             `  fix: move the stack file to a project of its own (docs/teams.md), or remove ${SITE_KEY} from it${both}`,

@@ -7,10 +7,12 @@ import type { PodDefinition } from "./definitions/pod";
 import type { ScheduleDefinition } from "./definitions/schedule";
 import { requirePlugin } from "./pluginEntry";
 import type { BalancersInput, MarathonServerInput, MastersInput, ServerInput } from "./servers";
+import { joinSite } from "./siteMark";
 
 /** What happens to a deployment that is not finished in time. */
 export type LateDeployment = "keep" | "rollBack";
 
+/** With the `server` of a site in the same program, the other arguments default to those that an app in the site's files gets. */
 export interface MarathonDefinitionArgs<Definition = Record<string, unknown>> {
     /** The Marathon that runs it. @default - that of the plugin's configuration, `mesos:marathon` */
     readonly server?: pulumi.Input<MarathonServerInput>;
@@ -51,7 +53,7 @@ export class MarathonApp<Given = unknown> extends pulumi.CustomResource {
         opts?: pulumi.CustomResourceOptions,
     ) {
         requirePlugin();
-        super("mesos:index:MarathonApp", name, { ...args, appId: undefined, version: undefined }, opts);
+        super("mesos:index:MarathonApp", name, { ...args, appId: undefined, version: undefined }, joinSite(args, opts));
     }
 }
 
@@ -68,7 +70,7 @@ export class MarathonPod<Given = unknown> extends pulumi.CustomResource {
         opts?: pulumi.CustomResourceOptions,
     ) {
         requirePlugin();
-        super("mesos:index:MarathonPod", name, { ...args, appId: undefined, version: undefined }, opts);
+        super("mesos:index:MarathonPod", name, { ...args, appId: undefined, version: undefined }, joinSite(args, opts));
     }
 }
 
@@ -89,7 +91,7 @@ export interface MarathonGroupArgs {
 export class MarathonGroup extends pulumi.CustomResource {
     public constructor(name: string, args: MarathonGroupArgs, opts?: pulumi.CustomResourceOptions) {
         requirePlugin();
-        super("mesos:index:MarathonGroup", name, { ...args }, opts);
+        super("mesos:index:MarathonGroup", name, { ...args }, joinSite(args, opts));
     }
 }
 
@@ -111,7 +113,7 @@ export class MetronomeJob<Given = unknown> extends pulumi.CustomResource {
         opts?: pulumi.CustomResourceOptions,
     ) {
         requirePlugin();
-        super("mesos:index:MetronomeJob", name, { ...args, jobId: undefined }, opts);
+        super("mesos:index:MetronomeJob", name, { ...args, jobId: undefined }, joinSite(args, opts));
     }
 }
 
@@ -135,7 +137,7 @@ export class MetronomeSchedule<Given = unknown> extends pulumi.CustomResource {
         opts?: pulumi.CustomResourceOptions,
     ) {
         requirePlugin();
-        super("mesos:index:MetronomeSchedule", name, { ...args, scheduleId: undefined }, opts);
+        super("mesos:index:MetronomeSchedule", name, { ...args, scheduleId: undefined }, joinSite(args, opts));
     }
 }
 
@@ -166,7 +168,7 @@ export interface MesosQuotaArgs extends MastersInput {
 export class MesosQuota extends pulumi.CustomResource {
     public constructor(name: string, args: MesosQuotaArgs, opts?: pulumi.CustomResourceOptions) {
         requirePlugin();
-        super("mesos:index:MesosQuota", name, { ...args }, opts);
+        super("mesos:index:MesosQuota", name, { ...args }, joinSite(args, opts));
     }
 }
 
@@ -181,7 +183,7 @@ export interface MesosWeightArgs extends MastersInput {
 export class MesosWeight extends pulumi.CustomResource {
     public constructor(name: string, args: MesosWeightArgs, opts?: pulumi.CustomResourceOptions) {
         requirePlugin();
-        super("mesos:index:MesosWeight", name, { ...args }, opts);
+        super("mesos:index:MesosWeight", name, { ...args }, joinSite(args, opts));
     }
 }
 
@@ -241,6 +243,6 @@ export interface MesosReservationArgs extends MastersInput {
 export class MesosReservation extends pulumi.CustomResource {
     public constructor(name: string, args: MesosReservationArgs, opts?: pulumi.CustomResourceOptions) {
         requirePlugin();
-        super("mesos:index:MesosReservation", name, { ...args }, opts);
+        super("mesos:index:MesosReservation", name, { ...args }, joinSite(args, opts));
     }
 }

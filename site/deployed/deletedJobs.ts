@@ -2,6 +2,7 @@
 import { dependenciesOf, describeMissedRuns, findDependentJobs } from "../../clients/metronome/dependents";
 import { asString } from "../../common/json";
 import type { JobItem } from "../plan/workItems";
+import { isFileWork, isProgramWork } from "./record";
 import { type ReadResources, recordedDefinition, recordedId } from "./state";
 
 /** @returns a warning; undefined if no job misses a run */
@@ -9,7 +10,7 @@ export function describeJobDeletions(jobs: readonly JobItem[], readResources: Re
     const dependents = findDependentJobs(jobs.map(({ definition }) => definition));
     if (dependents === undefined || dependents.replaced.length === 0) return undefined;
     const declared = new Map(jobs.map((job) => [job.name, job]));
-    const recorded = (readResources() ?? []).filter(({ urn }) => /:(MetronomeWork|workloads:\w+)\$/.test(urn));
+    const recorded = (readResources() ?? []).filter((one) => isFileWork(one) || isProgramWork(one));
     const schedules = recorded
         .filter(({ type }) => type === "mesos:index:MetronomeSchedule")
         .map(({ inputs }) => asString(inputs?.["jobId"]))

@@ -29,7 +29,7 @@ export const qualifyName = (site: string | undefined, name: string): string =>
 export const ownConfigKey = (site: string | undefined, name: string): string =>
     site === undefined ? name : `${site}.${name}`;
 
-const nameOf = (urn: string): string => urn.slice(urn.lastIndexOf("::") + 2);
+export const nameOf = (urn: string): string => urn.slice(urn.lastIndexOf("::") + 2);
 
 export const listSiteNames = (resources: readonly Pick<RecordedResource, "type" | "urn">[]): string[] =>
     resources
@@ -41,6 +41,19 @@ export const listServerSources = ({
     propertyDependencies: sources,
 }: Pick<RecordedResource, "propertyDependencies">): readonly string[] =>
     sources?.["server"] ?? sources?.["masters"] ?? [];
+
+/** Whether it is one of this package's components, or lies below one. */
+export const isPartOfSite = (urn: string): boolean => /(::|\$)pulumi-mesos:\w+:\w+(::|\$)/.test(urn);
+
+/** Whether a site has registered it for one of its files, sections or workloads. */
+export const isFileWork = ({ urn }: Pick<RecordedResource, "urn">): boolean =>
+    /pulumi-mesos:(\w+:(MarathonWork|MetronomeWork|OperatorSettings)|workloads:\w+)\$mesos:index:\w+::/.test(urn);
+
+/** Whether a program has declared it with the `server` or `api` of one of its sites. */
+export const isProgramWork = (resource: Pick<RecordedResource, "type" | "urn" | "propertyDependencies">): boolean =>
+    /^mesos:index:(Marathon|Metronome|Mesos)/.test(resource.type) &&
+    !isFileWork(resource) &&
+    listServerSources(resource).some(isPartOfSite);
 
 /** A site's resources, and the program's own apps, jobs and quotas on it. The site without a name has all that no other has. */
 export function selectSiteResources<T extends Pick<RecordedResource, "type" | "urn" | "propertyDependencies">>(

@@ -9,6 +9,8 @@ import type { AgentService } from "./hostSpec";
 import type { ReservationPlan } from "./reservations";
 import type { SitePlan } from "./types";
 
+export type Reserved = Pick<ReservationPlan, "hostname" | "role" | "resources" | "ports">;
+
 /** @returns undefined if the agents start every task in a container that the stack file does not describe */
 export function containerSupport(pool: PoolConfig): ContainerSupport | undefined {
     const { containerizers, imageProviders, isolation, flags } = pool;
@@ -19,7 +21,7 @@ export function containerSupport(pool: PoolConfig): ContainerSupport | undefined
 }
 
 /** Without what the agent can start. */
-export function toCapacity(service: AgentService, reservations: readonly ReservationPlan[]): Capacity {
+export function toCapacity(service: AgentService, reservations: readonly Reserved[]): Capacity {
     const { pool, hostname, domain } = service;
     const { gpus = 0, role = "*", disks = [], ...resources } = service.resources;
     const reserved = reservations
@@ -29,11 +31,7 @@ export function toCapacity(service: AgentService, reservations: readonly Reserva
     return { pool, hostname, attributes, ...resources, disks, gpus, role, reserved, ...domain };
 }
 
-export function agentCapacities(
-    site: SiteConfig,
-    plan: SitePlan,
-    reservations: readonly ReservationPlan[] = [],
-): Capacity[] {
+export function agentCapacities(site: SiteConfig, plan: SitePlan, reservations: readonly Reserved[] = []): Capacity[] {
     return plan.pools.flatMap(({ name: pool, agents }) => {
         const config = site.pools[pool];
         const containers = config && containerSupport(config);

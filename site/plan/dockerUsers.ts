@@ -49,11 +49,9 @@ const wantsUser = (site: SiteConfig, definition: JsonObject): boolean =>
 const formatParameter = ({ key, value }: Parameter): string => `{key: ${key}, value: ${value}}`;
 
 export class DockerUsers {
-    /** @param ownSources definitions of a program's own resources, which are only checked here */
     public constructor(
         private readonly site: SiteConfig,
         private readonly state: StackState | undefined,
-        private readonly ownSources: ReadonlySet<string>,
         private readonly report: { readonly issues: Issue[]; readonly warnings: Issue[] },
     ) {}
 
@@ -61,7 +59,7 @@ export class DockerUsers {
     public apply(id: string, definition: JsonObject, source: string): JsonObject {
         if (!wantsUser(this.site, definition)) return remove(definition, IMAGE_USER_PARAMETER);
         const path = `${source}/${fieldOf(definition)}/docker`;
-        const fix = this.findObstacle(definition, source);
+        const fix = this.findObstacle(definition);
         if (fix !== undefined) {
             const ignored = "Docker ignores `user` and `taskUsers`, so the tasks run as the image's user, usually root";
             this.report.warnings.push(makeIssue("DOCKER_USER", path, ignored, { fix }));
@@ -82,12 +80,10 @@ export class DockerUsers {
     }
 
     /** @returns what to do instead, if the parameter cannot be added */
-    private findObstacle(definition: JsonObject, source: string): string | undefined {
-        const isOwn = this.ownSources.has(source);
+    private findObstacle(definition: JsonObject): string | undefined {
         const server = fieldOf(definition) === "run" ? this.site.metronome : this.site.marathon;
-        if (canSetDockerUser(this.site) && server?.existing === undefined)
-            return isOwn ? `add \`${formatParameter(TASK_USER_PARAMETER)}\` to its \`parameters\`` : undefined;
-        const accept = isOwn ? "" : `; or add \`${formatParameter(IMAGE_USER_PARAMETER)}\` to keep the image's user`;
+        if (canSetDockerUser(this.site) && server?.existing === undefined) return undefined;
+        const accept = `; or add \`${formatParameter(IMAGE_USER_PARAMETER)}\` to keep the image's user`;
         return `add \`{key: user, value: "UID:GID"}\` to its \`parameters\`, because this stack does not set up Docker for all of its agents${accept}`;
     }
 

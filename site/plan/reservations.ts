@@ -51,7 +51,9 @@ interface Agent {
 
 /** Mesos' names of resources by the names in the stack file. */
 const mesosNames = { cpus: "cpus", memMiB: "mem", diskMiB: "disk", gpus: "gpus" } as const;
-const fieldNames = Object.fromEntries(Object.entries(mesosNames).map(([field, name]) => [name, field]));
+export const fieldNames: Readonly<Record<string, string>> = Object.fromEntries(
+    Object.entries(mesosNames).map(([field, name]) => [name, field]),
+);
 
 /** Amounts by Mesos' names. */
 export function scalarAmounts(resources: object): Record<string, number> {

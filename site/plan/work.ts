@@ -1,12 +1,6 @@
-/** Plans the site's work: apps, pods and jobs from files, quotas, weights, reservations and maintenance windows. */
+/** Plans the site's work: apps, pods and jobs from files and programs, quotas, weights, reservations and maintenance windows. */
 import { type Definition, readDefinitions, type SourceFile } from "../../clients/definitions/files";
-import {
-    demandOfApp,
-    demandOfJob,
-    demandOfPod,
-    dependenciesOf,
-    factsFromFlags,
-} from "../../clients/marathon/definitions";
+import { demandOfApp, demandOfJob, demandOfPod, dependenciesOf } from "../../clients/marathon/definitions";
 import { type Issue, makeIssue } from "../../common/issue";
 import type { JsonObject } from "../../common/json";
 import { checkDefinitions } from "../checks/definitions";
@@ -16,6 +10,14 @@ import { findDefinitionPlaceholders } from "../checks/placeholders";
 import { checkEmptyFiles } from "../deployed/emptyFiles";
 import type { StackState } from "../deployed/state";
 import { expandRanges } from "../hostRanges";
+import {
+    type FromProgram,
+    isKnown,
+    listReservations,
+    listSettings,
+    ProgramDefinitions,
+    type ProgramWork,
+} from "../programWork";
 import type { SiteConfig } from "../schema";
 import type { DataConfig } from "../schema/backup";
 import { checkWorkloadTasks } from "../workloads/taskFit";
@@ -25,10 +27,17 @@ import { agentCapacities } from "./capacities";
 import { DockerUsers } from "./dockerUsers";
 import { type ImageUser, listPulledImages, type PulledImage } from "./images";
 import { planWindows, type WindowPlan } from "./maintenance";
-import { DEFAULT_CRASH_LOOP_SEC, listFeatures } from "./marathonDefaults";
+import {
+    type GroupPlan,
+    marathonFlags,
+    type MarathonPlan,
+    marathonServer,
+    mergeGroups,
+    resourceName,
+} from "./marathonServer";
 import { omitIdleMisfits } from "./rehearsal";
 import { planReservations, type ReservationPlan, scalarAmounts } from "./reservations";
-import { schedulerRole, schedulerServer } from "./schedulers";
+import { schedulerServer } from "./schedulers";
 import { secretMark, secretsIn } from "./secrets";
 import type { ServerPlan, SitePlan } from "./types";
 import {
@@ -37,15 +46,12 @@ import {
     checkItems,
     checkJobItems,
     type JobItem,
-    type MarathonFlags,
     planJobs,
     WorkReport,
 } from "./workItems";
 import { summarizeWork, type WorkSummary } from "./workSummary";
 
-type MarathonConfig = NonNullable<SiteConfig["marathon"]>;
-
-export interface WorkItem {
+export interface WorkItem extends FromProgram {
     /** Name of the resource: the id without its first slash. */
     readonly name: string;
     readonly kind: "app" | "pod";
@@ -62,14 +68,6 @@ export interface WorkItem {
     readonly isHandedOver?: true;
 }
 
-interface GroupPlan {
-    readonly id: string;
-    readonly enforceRole?: boolean;
-    readonly dependencies: readonly string[];
-    /** Ids of the apps and pods in it. */
-    readonly members: readonly string[];
-}
-
 /** Apps, pods and jobs. */
 export interface Work {
     readonly items: readonly WorkItem[];
@@ -77,15 +75,7 @@ export interface Work {
 }
 
 export interface WorkPlan extends Work {
-    readonly marathon?: ServerPlan & {
-        readonly role?: string;
-        readonly features?: readonly string[];
-        readonly defaultNetworkName?: string;
-        readonly enforcedGroups?: readonly string[];
-        readonly timeoutSec: number;
-        readonly onFailure: "keep" | "rollBack";
-        readonly crashLoopSec?: number;
-    };
+    readonly marathon?: MarathonPlan;
     readonly metronome?: ServerPlan;
     readonly balancers?: BalancerAccess;
     /** Another stack runs Marathon, so this one records which apps are its own. @default false */
@@ -93,13 +83,13 @@ export interface WorkPlan extends Work {
     readonly groups: readonly GroupPlan[];
     /** The apps and jobs of workloads, by their names. They have components of their own. */
     readonly workloads: Readonly<Record<string, Work | undefined>>;
-    readonly quotas: readonly {
+    readonly quotas: readonly (FromProgram & {
         readonly role: string;
         readonly limits: Readonly<Record<string, number>>;
         readonly guarantees: Readonly<Record<string, number>>;
         readonly force: boolean;
-    }[];
-    readonly weights: readonly { readonly role: string; readonly weight: number }[];
+    })[];
+    readonly weights: readonly (FromProgram & { readonly role: string; readonly weight: number })[];
     readonly maintenance: readonly WindowPlan[];
     readonly reservations: readonly ReservationPlan[];
     /** What the Mesos containerizer pulls. */
@@ -117,40 +107,14 @@ export interface WorkPlan extends Work {
 export interface WorkSources {
     readonly apps: readonly SourceFile[];
     readonly jobs: readonly SourceFile[];
-    /** Those of a program's own resources. @default - none */
-    readonly definitions?: readonly Definition[];
+    /** @default - none */
+    readonly program?: ProgramWork;
     config(name: string): string | undefined;
     /** See `StackValues`. */
     readonly numberText?: (name: string) => string | undefined;
     hasSecret(name: string): boolean;
     /** @default - nothing is deployed */
     readonly state?: StackState;
-}
-
-type Groups = ReadonlyMap<string, Omit<GroupPlan, "members">>;
-
-/** Groups from files and from the stack file, whose settings win. */
-function mergeGroups({ marathon }: SiteConfig, fromFiles: ReturnType<typeof readDefinitions>["groups"]): Groups {
-    const declared = Object.entries(marathon?.groups ?? {}).map(([id, group]) => ({ id, ...group }));
-    return new Map(
-        [...fromFiles, ...declared].map(({ id, enforceRole, dependencies = [] }) => [
-            id,
-            { id, enforceRole, dependencies },
-        ]),
-    );
-}
-
-/** Resources are named by ids without the first slash. */
-const resourceName = (id: string): string => id.slice(1);
-
-const enforcedGroups = (groups: Groups): string[] =>
-    [...groups.values()].filter(({ enforceRole }) => enforceRole === true).map(({ id }) => resourceName(id));
-
-/** Marathon's flags as far as the stack file states them. The plan itself sets those of the site's own Marathon. */
-function declaredFlags(site: SiteConfig): Partial<Pick<MarathonConfig, "role" | "features" | "defaultNetworkName">> {
-    const { marathon } = site;
-    if (marathon?.members === undefined) return marathon ?? {};
-    return { ...marathon, role: schedulerRole(site, marathon), features: listFeatures(marathon) };
 }
 
 function listImageUsers(site: SiteConfig, items: readonly CheckedItem[], jobs: readonly CheckedJobItem[]): ImageUser[] {
@@ -169,32 +133,6 @@ function listImageUsers(site: SiteConfig, items: readonly CheckedItem[], jobs: r
     ];
 }
 
-function marathonFlags(site: SiteConfig, groups: Groups): MarathonFlags {
-    const flags = declaredFlags(site);
-    return {
-        facts: { ...factsFromFlags(flags), enforcedGroups: enforcedGroups(groups) },
-        isRoleKnown: flags.role !== undefined,
-        areFeaturesKnown: flags.features !== undefined,
-    };
-}
-
-function marathonServer(site: SiteConfig, plan: SitePlan, groups: Groups): WorkPlan["marathon"] {
-    const { marathon } = site;
-    if (marathon === undefined) return undefined;
-    const { role, features, defaultNetworkName } = declaredFlags(site);
-    const enforced = enforcedGroups(groups);
-    return {
-        ...schedulerServer("marathon", site, plan),
-        role,
-        features,
-        defaultNetworkName,
-        enforcedGroups: enforced.length === 0 ? undefined : enforced,
-        timeoutSec: marathon.timeoutSec,
-        onFailure: marathon.onFailure ?? "rollBack",
-        crashLoopSec: marathon.crashLoopSec ?? (marathon.onFailure === "keep" ? undefined : DEFAULT_CRASH_LOOP_SEC),
-    };
-}
-
 function checkServer(site: SiteConfig, kind: "marathon" | "metronome", what: string, count: number): Issue[] {
     if (count === 0 || site[kind] !== undefined) return [];
     const declared = count === 1 ? `1 ${what} is` : `${count} ${what}s are`;
@@ -209,11 +147,16 @@ function checkServer(site: SiteConfig, kind: "marathon" | "metronome", what: str
 const hasOtherAgents = (site: SiteConfig, kind: "marathon" | "metronome"): boolean =>
     site[kind]?.existing !== undefined || site.masters.existing !== undefined;
 
-function planItems(site: SiteConfig, items: readonly CheckedItem[], state: StackState | undefined): WorkItem[] {
+function planItems(
+    site: SiteConfig,
+    items: readonly (CheckedItem & FromProgram)[],
+    state: StackState | undefined,
+): WorkItem[] {
     const apps = items.filter(({ kind }) => kind === "app").map(({ definition }) => definition);
     const peers = findAddressPeers(apps, state);
     const ids = items.map(({ definition }) => definition.id);
-    return items.map(({ kind, definition, given, pools }) => ({
+    return items.map(({ kind, definition, given, pools, origin }) => ({
+        origin,
         name: resourceName(definition.id),
         kind,
         id: definition.id,
@@ -253,19 +196,23 @@ const withJobs = (items: readonly CheckedItem[], jobs: readonly CheckedJobItem[]
     ...jobs.map((job) => ({ ...job, kind: "job" as const })),
 ];
 
-/** What the apps and jobs in these files keep on agents. {@link planWork} reports their faults. */
+/** What these apps and jobs keep on agents. {@link planWork} reports their faults. */
 export function findAppData(
     site: SiteConfig,
     plan: SitePlan,
     files: readonly SourceFile[],
-    config: WorkSources["config"],
+    { config, program = [], state }: Pick<WorkSources, "config" | "program" | "state">,
 ): DataConfig[] {
     const values = { config, hasSecret: () => true, secretMark };
-    const read = readDefinitions(files, values, marathonFlags(site, mergeGroups(site, [])).facts);
-    const definitions = read.definitions.filter(({ definition }) => JSON.stringify(definition).includes('"volumes"'));
+    const read = readDefinitions(files, values, marathonFlags(site, mergeGroups(site, program)).facts);
+    const definitions = [
+        ...read.definitions,
+        ...new ProgramDefinitions(program, state, read.definitions).definitions,
+    ].filter(({ definition }) => JSON.stringify(definition).includes('"volumes"'));
     if (definitions.length === 0) return [];
-    const agents = agentCapacities(site, plan, planReservations(site, plan, expandRanges).reservations);
-    const [flags, ignored] = [marathonFlags(site, mergeGroups(site, read.groups)), new WorkReport()];
+    const { reservations } = planReservations(site, plan, expandRanges);
+    const agents = agentCapacities(site, plan, [...reservations, ...listReservations(program)]);
+    const [flags, ignored] = [marathonFlags(site, mergeGroups(site, program, read.groups)), new WorkReport()];
     const items = checkItems(definitions, flags, agents, ignored, false);
     return listAppData(plan, withJobs(items, checkJobItems(definitions, agents, ignored, false)), agents);
 }
@@ -281,7 +228,7 @@ export function planWork(
     expand: (names: readonly string[]) => readonly string[],
 ): { readonly work: WorkPlan } | { readonly issues: readonly Issue[] } {
     const report = new WorkReport();
-    const { state } = sources;
+    const { state, program = [] } = sources;
     const generated = plan.secrets.filter(({ given }) => given !== true).map(({ name }) => name);
     const values = {
         config: (name: string) => sources.config(name),
@@ -292,22 +239,23 @@ export function planWork(
     const files = readDefinitions(
         [...sources.apps, ...sources.jobs],
         values,
-        marathonFlags(site, mergeGroups(site, [])).facts,
+        marathonFlags(site, mergeGroups(site, program)).facts,
     );
     for (const finding of files.findings) report.addFindings(finding.path, [{ ...finding, path: "/" }]);
-    const groups = mergeGroups(site, files.groups);
+    const groups = mergeGroups(site, program, files.groups);
+    const inProgram = new ProgramDefinitions(program, state, files.definitions);
+    for (const { source } of inProgram.definitions)
+        files.sources.add(source, { file: source, findPosition: () => undefined });
+    const locate = (issues: readonly Issue[]): Issue[] => inProgram.filterIssues(files.sources.locate(issues));
     const ofWorkloads = workloads
         .list()
         .map(({ name, listDefinitions }) => [name, listDefinitions?.(site, plan) ?? []] as const);
-    const definitions = [
-        ...files.definitions,
-        ...(sources.definitions ?? []),
-        ...ofWorkloads.flatMap(([, own]) => own),
-    ];
+    const definitions = [...files.definitions, ...inProgram.definitions, ...ofWorkloads.flatMap(([, own]) => own)];
     const { reservations, issues: reservationIssues } = planReservations(site, plan, expand);
     report.issues.push(...reservationIssues);
     // An outline has too few agents to tell what fits.
-    const agents = plan.otherAgents === undefined ? agentCapacities(site, plan, reservations) : [];
+    const reserved = [...reservations, ...listReservations(program)];
+    const agents = plan.otherAgents === undefined ? agentCapacities(site, plan, reserved) : [];
     const items = checkItems(
         definitions,
         marathonFlags(site, groups),
@@ -317,15 +265,17 @@ export function planWork(
     );
     const checkedJobs = checkJobItems(definitions, agents, report, hasOtherAgents(site, "metronome"));
     report.warnings.push(...checkWorkloadTasks(site, agents), ...checkSavedApps(site, items));
-    const ownSources = new Set(sources.definitions?.map(({ source }) => source));
-    const dockerUsers = new DockerUsers(site, state, ownSources, report);
-    const withUser = <T extends CheckedItem | CheckedJobItem>(item: T): T => ({
+    const dockerUsers = new DockerUsers(site, state, report);
+    const complete = <T extends CheckedItem | CheckedJobItem>(item: T) => ({
         ...item,
-        given: dockerUsers.apply(item.definition.id, item.given, item.source),
+        origin: inProgram.findOrigin(item.source),
+        given: inProgram.isDeployed(item.source)
+            ? item.given
+            : dockerUsers.apply(item.definition.id, item.given, item.source),
     });
-    const jobs = planJobs(checkedJobs.map(withUser));
+    const jobs = planJobs(checkedJobs.map(complete));
     const balancers = planBalancerAccess(site, plan);
-    const plannedItems = planItems(site, items.map(withUser), balancers && state);
+    const plannedItems = planItems(site, items.map(complete), balancers && state);
     const ids = [...items, ...checkedJobs].map(({ definition }) => definition.id);
     checkEmptyFiles(files.emptyFiles, ids, state, report);
     checkDefinitions({ site, items, jobs: checkedJobs }, report);
@@ -337,13 +287,15 @@ export function planWork(
         ...checkSharedFolder(site),
         ...windowIssues,
     );
-    const issues = omitIdleMisfits(site, report.issues, [...items, ...checkedJobs]);
-    if (issues.length > 0) return { issues: files.sources.locate(issues) };
+    const issues = locate(omitIdleMisfits(site, report.issues, [...items, ...checkedJobs]));
+    if (issues.length > 0) return { issues };
     const passwords = [site.marathon, site.metronome].flatMap((server) => server?.existing?.passwordSecret ?? []);
     // Workloads list their data themselves.
     const foreign = new Set(ofWorkloads.flatMap(([, own]) => own.map(({ source }) => source)));
     const own = withJobs(items, checkedJobs).filter(({ source }) => !foreign.has(source));
     const texts = JSON.stringify([items.map(({ given }) => given), jobs]);
+    const findOrigin = (section: string, role: string): number | undefined =>
+        listSettings(program).find((one) => one.section === section && one.role === role)?.origin;
     return {
         work: {
             ...separateWorkloads({ items: plannedItems, jobs }, ofWorkloads),
@@ -360,15 +312,20 @@ export function planWork(
                 limits: scalarAmounts(limits),
                 guarantees: scalarAmounts(guarantees),
                 force,
+                origin: findOrigin("quotas", role),
             })),
-            weights: Object.entries(site.weights).map(([role, weight]) => ({ role, weight })),
+            weights: Object.entries(site.weights).map(([role, weight]) => ({
+                role,
+                weight,
+                origin: findOrigin("weights", role),
+            })),
             maintenance: windows,
             reservations,
-            images: listPulledImages(site, listImageUsers(site, items, checkedJobs), agents).map((image) =>
-                files.sources.addPlace(image),
-            ),
+            images: listPulledImages(site, listImageUsers(site, items, checkedJobs), agents)
+                .filter(isKnown)
+                .map((image) => files.sources.addPlace(image)),
             secrets: [...new Set([...secretsIn(texts), ...passwords])].sort(),
-            warnings: files.sources.locate(report.warnings),
+            warnings: locate(report.warnings),
             placeholders: files.sources.locate(files.definitions.flatMap(findDefinitionPlaceholders)),
             backupGaps: checkCoverage(site, listAppData(plan, own, agents)),
             summary: summarizeWork(items, checkedJobs),

@@ -19,8 +19,9 @@ import { groupBy } from "../../common/groupBy";
 import { type Issue, makeIssue } from "../../common/issue";
 import { type JsonObject, objectsIn, omitKeys, formatValue } from "../../common/json";
 import type { DeclaredItem, DeclaredJob } from "../checks/definitions/work";
+import type { FromProgram } from "../programWork";
 
-export interface JobItem {
+export interface JobItem extends FromProgram {
     readonly name: string;
     readonly definition: JsonObject;
     readonly schedule?: JsonObject;
@@ -159,8 +160,9 @@ export function checkJobItems(
     return jobs;
 }
 
-export const planJobs = (jobs: readonly CheckedJobItem[]): JobItem[] =>
-    jobs.map(({ definition, given, pools }) => ({
+export const planJobs = (jobs: readonly (CheckedJobItem & FromProgram)[]): JobItem[] =>
+    jobs.map(({ definition, given, pools, origin }) => ({
+        origin,
         pools,
         name: definition.id,
         definition: omitKeys(given, "schedules"),

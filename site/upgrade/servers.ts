@@ -1,4 +1,6 @@
 /** Settings of the site's servers. Most take effect with a restart in turn, which ends no task. */
+import type { JsonObject } from "../../common/json";
+import { isFileWork, isProgramWork } from "../deployed/record";
 import { followerPaths } from "../plan/discovery";
 import { launcherPath } from "../plan/launchers";
 import { DEFAULT_CRASH_LOOP_SEC, listsTaskKilling, MARATHON_TIMES } from "../plan/marathonDefaults";
@@ -66,12 +68,14 @@ function findMarathonFlags(upgrade: Upgrade): ChangedDefault[] {
 
 function findRollback({ site: { marathon }, resources }: Upgrade): ChangedDefault[] {
     if (marathon === undefined || marathon.onFailure === "keep") return [];
-    // A program's own apps have their own settings.
     const apps = resources
-        .filter(
-            ({ type, urn }) => /^mesos:index:Marathon(App|Pod)$/.test(type) && /pulumi-mesos:\w+:\w+\$mesos:/.test(urn),
-        )
-        .map(({ inputs = {} }) => inputs);
+        .filter(({ type }) => /^mesos:index:Marathon(App|Pod)$/.test(type))
+        .flatMap((resource): JsonObject[] => {
+            const { inputs = {} } = resource;
+            if (isFileWork(resource)) return [inputs];
+            // A program's app that has the argument keeps it.
+            return isProgramWork(resource) && !("onFailure" in inputs) ? [{ onFailure: "keep" }] : [];
+        });
     const changes: ChangedDefault[] = [];
     if (apps.some((app) => app["onFailure"] === "keep"))
         changes.push({

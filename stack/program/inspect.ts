@@ -13,6 +13,7 @@ import { asObject, asString, type Json, omitUndefined } from "../../common/json"
 import { PROJECT_DIR } from "../../common/project";
 import { UNREAD_SECRET } from "../../components/site/inspector";
 import { expandHome, hasSecure } from "../../site/load";
+import type { ProgramWork } from "../../site/programWork";
 import { loadProgramStack, type RecordedSite, type StackLocation } from "../location";
 import type { ProgramReport, ProgramRequest } from "./messages";
 import { runsPackageProgram } from "./packageProgram";
@@ -27,7 +28,10 @@ export interface ProgramKnowledge {
 }
 
 export interface Inspection {
+    /** Without the site of the stack file. */
     readonly sites: readonly RecordedSite[];
+    /** The program's work on that one. @default - none */
+    readonly work?: ProgramWork;
     /** @default - the program has run to its end */
     readonly failure?: string;
 }
@@ -98,7 +102,6 @@ function runProgram(project: PulumiProject, request: Omit<ProgramRequest, "entry
     });
 }
 
-/** The site of the stack file is not among the results, even if the program creates it. */
 export async function inspectProgram(
     location: StackLocation,
     { state = [], secrets }: ProgramKnowledge = {},
@@ -117,13 +120,17 @@ export async function inspectProgram(
         failure: [...(secrets?.values() ?? [])]
             .filter(Boolean)
             .reduce((text, secret) => text?.replaceAll(secret, "[secret]"), failure),
-        sites: sites.map(({ name, declaration, givenSecrets, origins }) => ({
-            name,
-            cluster: asString(asObject(declaration)["cluster"]),
-            config: expandHome(declaration),
-            secrets: omitUndefined(givenSecrets),
-            resources,
-            origins,
-        })),
+        work: sites.find(({ declaration }) => declaration === undefined)?.work,
+        sites: sites
+            .filter(({ declaration }) => declaration !== undefined)
+            .map(({ name, declaration, givenSecrets, origins, work }) => ({
+                name,
+                cluster: asString(asObject(declaration)["cluster"]),
+                config: expandHome(declaration),
+                secrets: omitUndefined(givenSecrets),
+                resources,
+                origins,
+                work,
+            })),
     };
 }

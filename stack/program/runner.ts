@@ -22,7 +22,7 @@ interface Monitor {
 
 /** The program must find the mocks in its own copy of the SDK. */
 const load = createRequire(join(process.cwd(), "index.js"));
-const sites: InspectedSite[] = [];
+const sites: (() => InspectedSite)[] = [];
 const resources: RecordedResource[] = [];
 
 function describeRegistration(urn: string, request: RegisterResourceRequest): RecordedResource {
@@ -100,7 +100,7 @@ let hasReported = false;
 function sendReport(failure?: string): void {
     if (hasReported) return;
     hasReported = true;
-    const report: ProgramReport = { sites, resources, failure };
+    const report: ProgramReport = { sites: sites.map((describe) => describe()), resources, failure };
     process.send?.(report, undefined, undefined, () => process.exit(0));
 }
 
@@ -123,7 +123,7 @@ async function runProgram(request: ProgramRequest): Promise<void> {
     );
     setInspector({
         recall: (site, path) => valueAt(recorded.get(site) ?? {}, path),
-        report: (site) => sites.push(site),
+        report: (describe) => sites.push(describe),
     });
     // What the language host runs, so TypeScript and modules are loaded in the same way.
     process.argv = [process.execPath, load.resolve("@pulumi/pulumi/cmd/run"), "--monitor=mock", request.entry];

@@ -1,7 +1,7 @@
 /** The resources of a program that must exist before its site's hosts can be reached. */
 import type { RecordedResource } from "../../clients/pulumiState";
 import { withoutStack } from "../../provider/urn";
-import { qualifyName, selectSiteResources } from "../../site/deployed/record";
+import { isPartOfSite, qualifyName, selectSiteResources } from "../../site/deployed/record";
 import type { RecordedSite } from "../location";
 
 type Site = Pick<RecordedSite, "name" | "resources">;
@@ -9,9 +9,6 @@ type Site = Pick<RecordedSite, "name" | "resources">;
 const MACHINE_PARENTS = ["pulumi-mesos:openstack:Project", "pulumi-mesos:openstack:OpenStackHost"];
 
 const typesOf = (urn: string): string[] => urn.split("::")[2]?.split("$") ?? [];
-
-/** Whether it is one of this package's components, or lies below one. */
-export const isPartOfSite = (urn: string): boolean => typesOf(urn).some((type) => type.startsWith("pulumi-mesos:"));
 
 const isMachinePart = ({ urn }: RecordedResource): boolean =>
     typesOf(urn).some((type) => MACHINE_PARENTS.includes(type));

@@ -19,6 +19,7 @@ class Vm extends pulumi.CustomResource {
 
 const resources = { cpus: 4, memMiB: 4096, diskMiB: 10000 };
 const frameworks = { marathon: { roles: ["services"] }, metronome: { roles: ["jobs"] } };
+const web = { id: "/web", cmd: "serve", cpus: 0.1, mem: 32 };
 const zones = ["a", "b", "c"];
 
 const createSite = (settings: mesos.ComponentSiteArgs = {}) =>
@@ -143,8 +144,9 @@ test("so do hosts on OpenStack, as the parents of their machines", async () => {
 test("resources depend on the sources of their addresses, and work on its servers", async () => {
     const all = await run(() => {
         const { marathon, metronome, masters, zookeeper, pool } = declareParts(onVm);
-        new mesos.MarathonApp("web", { server: marathon.server, definition: { id: "/web" } });
-        new mesos.MetronomeJob("job", { server: metronome.server, definition: { id: "job" } });
+        new mesos.MarathonApp("web", { server: marathon.server, definition: web });
+        const once = { cmd: "true", cpus: 0.1, mem: 32, disk: 0 };
+        new mesos.MetronomeJob("job", { server: metronome.server, definition: { id: "job", run: once } });
         new mesos.MesosQuota("quota", { ...masters.api, role: "services" });
         new mesos.Provider("client", { marathon: zookeeper.connectString });
         new mesos.MesosWeight("late", { role: "services", weight: 2 }, { dependsOn: [pool] });
@@ -248,7 +250,7 @@ describe("MesosSite", () => {
     ])("%s, it passes on its options, and others can wait for it", async (_title, create, prefix) => {
         const all = await run(() => {
             const site = create({ protect: true, providers: [new mesos.Provider("mine")] });
-            new mesos.MarathonApp("web", { server: site.workloads.marathon, definition: { id: "/web" } });
+            new mesos.MarathonApp("web", { server: site.workloads.marathon, definition: web });
             new mesos.MesosWeight("late", { role: "services", weight: 2 }, { dependsOn: [site] });
         });
         const own = ofPlugins(all).filter(({ name }) => !["web", "late"].includes(name));
@@ -279,16 +281,13 @@ describe("a stack file with a site", () => {
         ["another cluster", team, "shop"],
         ["the same cluster", changed({ masters: { existing: { addresses: { bm1: "10.0.0.1" } } } }), "small"],
     ])("of %s is refused if the program ignores it", async (_title, inFile, cluster) => {
-        const all = await runWith(inFile, () => {
-            expect(() => new mesos.MesosSite("s", own)).toThrow(
-                `declares the site "${cluster}", but the program ignores it and would deploy its own site "small"`,
-            );
-        });
-        expect(ofPlugins(all)).toEqual([]);
+        await expect(runWith(inFile, () => new mesos.MesosSite("s", own))).rejects.toThrow(
+            `declares the site "${cluster}", but the program ignores it and would deploy its own site "small"`,
+        );
     });
 
     test("is deployed beside the program's own sites", async () => {
-        const all = await runWith(team, () => [new mesos.MesosSite(), new mesos.MesosSite("s", own)]);
+        const all = await runWith(team, () => [new mesos.MesosSite("s", own), new mesos.MesosSite()]);
         expect(all.map(({ name }) => name)).toEqual(expect.arrayContaining(["agent-bm5", "s:agent-bm5"]));
     });
 
@@ -300,13 +299,9 @@ describe("a stack file with a site", () => {
             masters: { existing: { addresses: { bm1: "10.0.0.1" } } },
             marathon: { existing: { urls: ["http://10.0.0.1:8080"] } },
         };
-        const all = await runWith(ofTeam, () => {
-            new mesos.MesosSite();
-            expect(() => new mesos.MesosSite("s", own)).toThrow(
-                `for a team's apps, but the program would deploy its own site "small"`,
-            );
-        });
-        expect(ofPlugins(all)).toEqual([]);
+        await expect(runWith(ofTeam, () => [new mesos.MesosSite(), new mesos.MesosSite("s", own)])).rejects.toThrow(
+            `for a team's apps, but the program would deploy its own site "small"`,
+        );
     });
 
     test("may be passed on by the program", async () => {

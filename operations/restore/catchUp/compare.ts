@@ -6,9 +6,9 @@ import { UserError } from "../../../common/errors";
 import { askTwice, lookUp } from "../../../common/lookup";
 import { formatNames } from "../../../common/wording";
 import { formatIssues, planSiteWork, type WorkPlan } from "../../../site";
-import { rehearseWork } from "../../../site/plan/rehearsedWork";
-import { loadSite, requirePlan } from "../../../stack/location";
-import { addOwnWork } from "../../../stack/program/ownWork";
+import { selectSiteResources } from "../../../site/deployed/record";
+import { isKnown } from "../../../site/programWork";
+import { findProgramWork, loadSite, requirePlan } from "../../../stack/location";
 import { readNodes } from "../../rescue/archive";
 import { selectDataSets } from "../../rescue/data/choose";
 import type { HostPart } from "../../rescue/manifest";
@@ -42,15 +42,18 @@ export function planFrameworks({ plan }: Pick<RescueSite, "plan">, evidence: Evi
 /** @throws {UserError} with all errors in the definitions */
 export function readWork(location: RescueSite, resources: readonly RecordedResource[]): WorkPlan {
     // Definitions are checked against all agents that elastic pools can have.
-    const { site, plan, folder, file, recorded } = requirePlan(location);
+    const program = findProgramWork(location, resources);
+    const { site, plan, folder, file, recorded } = requirePlan(location, { program });
     const stack = loadSite(location);
-    const result = planSiteWork(site, plan, folder, stack.values, {
-        resources: () => resources,
+    const state = {
+        resources: () => selectSiteResources(recorded?.name, resources),
         isOutdated: true,
         keepsDeployed: true,
-    });
+    };
+    const result = planSiteWork(site, plan, folder, { ...stack.values, program }, state);
+    // Only the engine can complete a definition that neither the program under mocks nor the state has in full.
     if ("work" in result)
-        return recorded ? rehearseWork(site, addOwnWork(result.work, recorded, resources)) : result.work;
+        return { ...result.work, items: result.work.items.filter(isKnown), jobs: result.work.jobs.filter(isKnown) };
     const issues = formatIssues(stack.locate(result.issues, file));
     throw new UserError(`the definitions of apps and jobs have errors; nothing was changed\n${issues}`);
 }

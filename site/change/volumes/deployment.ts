@@ -4,6 +4,8 @@ import { volumesOf } from "../../../clients/marathon/definitions/defaults";
 import type { PersistentVolume } from "../../../clients/mesos/volumes";
 import type { RecordedResource } from "../../../clients/pulumiState";
 import { asNumber, asObject, asString, type JsonObject } from "../../../common/json";
+import { isProgramWork } from "../../deployed/record";
+import { isWork } from "../../deployed/state";
 import type { ReservationPlan } from "../../plan/reservations";
 import type { HostSpec } from "../../plan/types";
 
@@ -35,11 +37,16 @@ export interface Deployment {
 
 export const emptyDeployment = (): Deployment => ({ services: [], items: [], reservations: [] });
 
-/** Only children of this package's components: nothing tells whether a program still registers its other resources. */
+/** Without the resources of a program that its site does not plan: nothing tells whether it still registers those. */
 export function readDeployment(resources: readonly RecordedResource[]): Deployment {
     const deployment = emptyDeployment();
-    for (const { urn, inputs = {}, protect: isProtected } of resources) {
-        const type = /pulumi-mesos:\w+:\w+\$mesos:index:(\w+)::/.exec(urn)?.[1];
+    for (const resource of resources) {
+        const { urn, inputs = {}, protect: isProtected } = resource;
+        // A site gives `cluster` to each app and pod with volumes.
+        const isPlanned = isProgramWork(resource)
+            ? "cluster" in inputs && isWork(resource)
+            : /pulumi-mesos:\w+:\w+\$mesos:/.test(urn);
+        const type = isPlanned ? /mesos:index:(\w+)::/.exec(urn)?.[1] : undefined;
         const definition = asObject(inputs["definition"]);
         const mount = asString(asObject(inputs["volume"])["mount"]) || undefined;
         if (type === "HostConfig") deployment.services.push({ ...(inputs as unknown as DeployedService), mount });

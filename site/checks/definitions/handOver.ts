@@ -18,7 +18,7 @@ export function checkHandOver({ marathon }: SiteConfig, items: readonly CheckedI
                       value: id,
                       fix:
                           suggestName(id, ids) ??
-                          "keep its file for one up with this entry, or it would be deleted; after that up, remove both",
+                          "keep its file or resource for one up with this entry, or it would be deleted; after that up, remove both",
                   },
               ),
     );

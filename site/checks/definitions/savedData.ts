@@ -127,15 +127,15 @@ export function checkSharedFolder(site: SiteConfig): Issue[] {
     ];
 }
 
-/** Warnings only: a program or another client of Marathon may declare the app. */
+/** Warnings only: another stack or client of Marathon may declare the app. */
 export function checkSavedApps(site: SiteConfig, items: readonly Item[]): Issue[] {
     const ids = items.map(({ definition }) => definition.id);
     return listDataSets(site).flatMap(({ key, config: { app }, source, isImplied }) => {
-        if (app === undefined || isImplied || site.apps.length === 0) return [];
+        if (app === undefined || isImplied || (site.apps.length === 0 && items.length === 0)) return [];
         const path = formatPath(["backup", "data", key, "app"]);
         const item = items.find(({ definition }) => definition.id === app);
         if (item === undefined)
-            return makeIssue("BACKUP_DATA_APP", path, "no file declares this app or pod", {
+            return makeIssue("BACKUP_DATA_APP", path, "is not a declared app or pod", {
                 value: app,
                 fix: suggestName(app, ids) ?? "declare it, so that a restore can create its volumes",
             });

@@ -1,5 +1,4 @@
 /** Which apps and jobs get Docker's parameter for their user, and what is said about the others. */
-import type { Definition } from "../../../clients/definitions/files";
 import { adviseOnDockerUser } from "../../../clients/mesos/dockerUser";
 import type { JsonObject } from "../../../common/json";
 import { planSite } from "../../../site";
@@ -46,8 +45,8 @@ function plan(definition: JsonObject, { site = {}, deployed, isOwn = false, keep
     const resources = () => (deployed ? [{ urn: "", type, inputs: { definition: deployed } }] : []);
     const state: StackState = { resources, keepsDeployed };
     const files = isOwn ? [] : [{ path: "a.json", text: JSON.stringify(definition) }];
-    const definitions: Definition[] = isOwn ? [{ kind, definition, source: "own" }] : [];
-    const sources = { apps: files, jobs: [], definitions, state, config: () => undefined, hasSecret: () => false };
+    const program = isOwn ? [{ type: type.replace("mesos:index:", ""), name: "own", inputs: { definition } }] : [];
+    const sources = { apps: files, jobs: [], program, state, config: () => undefined, hasSecret: () => false };
     const result = planWork(planned.site, planned.plan, sources, (names) => names);
     if ("issues" in result) throw new Error(JSON.stringify(result.issues));
     const { items, jobs, warnings } = result.work;
@@ -80,7 +79,7 @@ describe.each([
             plain,
             ["DOCKER_USER"],
         ],
-        ["of a program", plain, { isOwn: true }, plain, ["DOCKER_USER"]],
+        ["of a program", plain, { isOwn: true }, asTask(web), []],
     ])("%s", (_what, declared, circumstances, sent, codes) => {
         const result = plan(declared, circumstances);
         expect([result.sent, result.codes]).toEqual([sent, codes]);
