@@ -10,7 +10,7 @@ import { type Issue, makeIssue } from "../common/issue";
 import { asObject, asString, isObject, type Json, type JsonObject, UNKNOWN } from "../common/json";
 import { maskSecrets } from "../common/masking";
 import { parseRange } from "../common/ranges";
-import { isProgramWork, nameOf } from "./deployed/record";
+import { isFileWork, isProgramWork, nameOf } from "./deployed/record";
 import type { StackState } from "./deployed/state";
 import { formatPath } from "./fieldPath";
 import type { Reserved } from "./plan/capacities";
@@ -186,7 +186,7 @@ export class ProgramDefinitions {
     ) {
         const recorded = isKnown(work) ? [] : (state?.resources() ?? []);
         const deployed = new Map(
-            readProgramWork(recorded).map(({ type, name, inputs }) => [`${type} ${name}`, inputs]),
+            recorded.filter((one) => !isFileWork(one)).map((one) => [`${typeOf(one)} ${nameOf(one.urn)}`, one.inputs]),
         );
         const read = ({ type, name, inputs: { definition = {} } }: ProgramResource): Json =>
             recall(definition, deployed.get(`${type} ${name}`)?.["definition"]);

@@ -20,6 +20,7 @@ import {
 import { adviseOnLosses, formatConfirmedLoss, formatRefusal } from "../../site/change/volumes/losses";
 import { findReplacedMachines } from "../../site/change/volumes/machines";
 import { findVolumeRisks, type VolumeRisk } from "../../site/change/volumes/risks";
+import { isFileWork } from "../../site/deployed/record";
 import type { WorkDataPlan } from "../../site/plan/workData";
 import { exportOwnState, hasEngine, oncePerRun, readOwnResources } from "./ownState";
 import { findScope, selectResources } from "./scope";
@@ -164,7 +165,10 @@ export function guardVolumes(
             );
         return passConsents;
     }
-    const resources = selectResources(findScope(owner), state).map(asApplied);
+    // Only its `cluster` tells the site of a program's app on an `existing` Marathon.
+    const isOwn = ({ urn, inputs = {} }: RecordedResource): boolean =>
+        isFileWork({ urn }) || !("volumeApps" in inputs) || inputs["cluster"] === plan.cluster;
+    const resources = selectResources(findScope(owner), state).filter(isOwn).map(asApplied);
     return resources.some(({ type }) => type.startsWith("mesos:"))
         ? (failed) => checkRun({ plan, data, owner, resources }, failed)
         : passConsents;

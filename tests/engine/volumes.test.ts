@@ -84,6 +84,47 @@ test("a confirmed change names the volume, and does not confirm the next run; an
     expect(await isDeployed()).toBe(true);
 });
 
+describe("in a program", () => {
+    /** Only an `up` knows the values that `later` returns. */
+    const useApps = (code: string): void =>
+        stack.useProgram(`const site = new mesos.MesosSite();
+            const token = new mesos.GeneratedSecret("token", { length: 32 });
+            const later = (value) => pulumi.unsecret(token.value).apply(() => value);
+            const task = { cmd: "serve", cpus: 0.1, mem: 32 };
+            const app = (name, definition, opts) => new mesos.MarathonApp(name, { server: site.marathon, definition }, opts);
+            ${code}`);
+    const db = `const db = app("db", later(${JSON.stringify(appWithVolume("/shop/db"))}));`;
+
+    test("an app is checked as far as a preview knows it", () => {
+        useApps(`${db} app("big", { id: "/big", ...task, mem: 64000, env: { TOKEN: token.value } });`);
+        const { ok, text } = stack.preview();
+        expect(text.match(/error [A-Z_]+ .*?:/g)).toEqual(['error APP_FIT at MarathonApp "big":']);
+        expect(ok).toBe(false);
+    });
+
+    test("the app keeps its volume and its guard, and others may wait for it and for the site", async () => {
+        useApps(
+            `${db} app("last", { id: "/last", ...task, env: { DB: db.appId, SITE: site.cluster } }, { dependsOn: site });`,
+        );
+        stack.deploy();
+        expect(await isDeployed()).toBe(true);
+        expect(stack.readState()).toMatch(/::last",[^]*?"onFailure": *"rollBack"/);
+        useApps("");
+        expectRefusal(stack.preview(), "the app /shop/db is removed or renamed", VOLUME);
+    });
+
+    test("apps that wait for each other end the run with an error", () => {
+        useApps(
+            `${db} const a = app("a", { id: "/a", ...task, dependencies: ["/b"] }); app("b", { id: "/b", ...task }, { dependsOn: a });`,
+        );
+        expect(stack.preview()).toEqual({
+            ok: false,
+            text: expect.stringContaining('MarathonApp "a" waits for a resource that waits for it') as unknown,
+        });
+        useApps("");
+    });
+});
+
 test("one run with `confirm` removes app and host", async () => {
     rmSync(appFile(), { force: true });
     declare({ "pools build": undefined, confirm: "lab:volumes:bm4,lab:volumes:/shop/db" });

@@ -137,7 +137,7 @@ test.each<[string, (site: mesos.MesosSite) => unknown, Tree?]>([
         ({ api }) => new mesos.MesosWeight("w", { ...api, role: "jobs", weight: 2 }),
         { weights: { jobs: 3 } },
     ],
-])("the site is refused with %j", async (text, declare, changes) => {
+])("the site is refused with %j", async (...[text, declare, changes]) => {
     const { message } = (await run(declare, changes).catch((error: unknown) => error)) as Error;
     expect(message).toContain(text);
     expect(message).toContain("nothing was changed");

@@ -48,7 +48,10 @@ const unreached: Answers = {
 type Mocked = Record<"registerResource", (request: unknown, done: (...all: unknown[]) => void) => unknown>;
 
 /** The SDK keeps stack, settings and mocks of a program that is one of several in such a store. Its types leave this out. */
-const { withLocalStorage } = state as unknown as { withLocalStorage: <T>(run: () => T) => T };
+const { withLocalStorage, getStore } = state as unknown as {
+    withLocalStorage: <T>(run: () => T) => T;
+    getStore: () => { readonly settings: { rpcDone: Promise<unknown> } };
+};
 
 const entry = join(root, "index.ts");
 /**
@@ -147,6 +150,12 @@ async function registerHere(
     try {
         run();
         await sdk.runtime.disconnect();
+    } catch (error) {
+        // Each resource that is registered while `disconnect()` waits would report the error again.
+        const { settings } = getStore();
+        settings.rpcDone.catch(() => undefined);
+        settings.rpcDone = Promise.resolve();
+        throw error;
     } finally {
         // The program filters it.
         console.error = report;

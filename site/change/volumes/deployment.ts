@@ -5,7 +5,6 @@ import type { PersistentVolume } from "../../../clients/mesos/volumes";
 import type { RecordedResource } from "../../../clients/pulumiState";
 import { asNumber, asObject, asString, type JsonObject } from "../../../common/json";
 import { isProgramWork } from "../../deployed/record";
-import { isWork } from "../../deployed/state";
 import type { ReservationPlan } from "../../plan/reservations";
 import type { HostSpec } from "../../plan/types";
 
@@ -42,11 +41,9 @@ export function readDeployment(resources: readonly RecordedResource[]): Deployme
     const deployment = emptyDeployment();
     for (const resource of resources) {
         const { urn, inputs = {}, protect: isProtected } = resource;
-        // A site gives `cluster` to each app and pod with volumes.
-        const isPlanned = isProgramWork(resource)
-            ? "cluster" in inputs && isWork(resource)
-            : /pulumi-mesos:\w+:\w+\$mesos:/.test(urn);
-        const type = isPlanned ? /mesos:index:(\w+)::/.exec(urn)?.[1] : undefined;
+        const isChild = /pulumi-mesos:\w+:\w+\$mesos:/.test(urn) && !isProgramWork(resource);
+        // A site gives this input to each app and pod with volumes.
+        const type = isChild || "volumeApps" in inputs ? /mesos:index:(\w+)::/.exec(urn)?.[1] : undefined;
         const definition = asObject(inputs["definition"]);
         const mount = asString(asObject(inputs["volume"])["mount"]) || undefined;
         if (type === "HostConfig") deployment.services.push({ ...(inputs as unknown as DeployedService), mount });
