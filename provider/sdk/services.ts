@@ -15,7 +15,7 @@ export type LateDeployment = "keep" | "rollBack";
 /** With the `server` of a site in the same program, the other arguments default to those that an app in the site's files gets. */
 export interface MarathonDefinitionArgs<Definition = Record<string, unknown>> {
     /** The Marathon that runs it. @default - that of the plugin's configuration, `mesos:marathon` */
-    readonly server?: pulumi.Input<MarathonServerInput>;
+    readonly server?: pulumi.Input<MarathonServerInput | undefined>;
     /** As in Marathon's API; old spellings are accepted. @open */
     readonly definition: pulumi.Input<Definition>;
     /** Masters whose agents must have room for it: a preview warns otherwise. @default - running agents are not checked */
@@ -76,7 +76,7 @@ export class MarathonPod<Given = unknown> extends pulumi.CustomResource {
 
 export interface MarathonGroupArgs {
     /** The Marathon that runs it. @default - that of the plugin's configuration, `mesos:marathon` */
-    readonly server?: pulumi.Input<MarathonServerInput>;
+    readonly server?: pulumi.Input<MarathonServerInput | undefined>;
     /** Absolute, never the root. */
     readonly groupId: string;
     /** Groups and apps that must run first. @default - none */
@@ -97,7 +97,7 @@ export class MarathonGroup extends pulumi.CustomResource {
 
 export interface MetronomeJobArgs<Definition = Record<string, unknown>> {
     /** The Metronome that runs the job. @default - that of the plugin's configuration, `mesos:metronome` */
-    readonly server?: pulumi.Input<ServerInput>;
+    readonly server?: pulumi.Input<ServerInput | undefined>;
     /** As in Metronome's API, without schedules. @open */
     readonly definition: pulumi.Input<Definition>;
 }
@@ -119,7 +119,7 @@ export class MetronomeJob<Given = unknown> extends pulumi.CustomResource {
 
 export interface MetronomeScheduleArgs<Definition = Record<string, unknown>> {
     /** The Metronome that runs the job. @default - that of the plugin's configuration, `mesos:metronome` */
-    readonly server?: pulumi.Input<ServerInput>;
+    readonly server?: pulumi.Input<ServerInput | undefined>;
     /** Output of the job's resource, so that the job is created first. */
     readonly jobId: pulumi.Input<string>;
     /** As in Metronome's API. @open */
