@@ -193,7 +193,7 @@ function warnOfErrors(open: OpenSite): void {
         { ...site, apps: foldersOf("apps"), jobs: foldersOf("jobs") },
         declared,
         folder,
-        stack.values,
+        { ...stack.values, program: open.program },
     );
     const issues = [...("issues" in result ? result.issues : []), ...(stack.sizeError ? [stack.sizeError] : [])];
     if (issues.length === 0) return;
