@@ -189,12 +189,10 @@ function warnOfErrors(open: OpenSite): void {
     const foldersOf = (field: "apps" | "jobs"): string[] =>
         site[field].length === 0 && existsSync(join(folder, field)) ? [field] : site[field];
     const stack = loadSite(open);
-    const result = planSiteWork(
-        { ...site, apps: foldersOf("apps"), jobs: foldersOf("jobs") },
-        declared,
-        folder,
-        { ...stack.values, program: open.program },
-    );
+    const result = planSiteWork({ ...site, apps: foldersOf("apps"), jobs: foldersOf("jobs") }, declared, folder, {
+        ...stack.values,
+        program: open.program,
+    });
     const issues = [...("issues" in result ? result.issues : []), ...(stack.sizeError ? [stack.sizeError] : [])];
     if (issues.length === 0) return;
     process.stderr.write(`${formatIssues(stack.locate(issues, file))}\n`);

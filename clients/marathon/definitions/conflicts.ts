@@ -1,5 +1,5 @@
 /** Checks apps and pods against each other: ids, ports and dependencies. */
-import { asObject, objectsIn } from "../../../common/json";
+import { asObject, type JsonObject, objectsIn } from "../../../common/json";
 import { suggestName } from "../../../common/nearest";
 import { findCycles } from "../../definitions/cycles";
 import type { Findings } from "../../definitions/finding";
@@ -15,12 +15,15 @@ export interface DeclaredApp {
     readonly source: string;
 }
 
-function servicePortsOf({ kind, definition }: DeclaredApp): number[] {
-    if (kind === "pod") return [];
+/** @param definition of an app, in normal form */
+export function listServicePorts(definition: JsonObject): number[] {
     const definitions = objectsIn(definition["portDefinitions"]).map(({ port }) => port);
     const mappings = objectsIn(asObject(definition["container"])["portMappings"]).map(({ servicePort }) => servicePort);
     return [...definitions, ...mappings].filter((port) => typeof port === "number").filter((port) => port > 0);
 }
+
+const servicePortsOf = ({ kind, definition }: DeclaredApp): number[] =>
+    kind === "pod" ? [] : listServicePorts(definition);
 
 /** Calls `report` for each key that a second app shares with an earlier one. */
 function findShared<Key>(
