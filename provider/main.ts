@@ -26,6 +26,7 @@ import { authorizedKeysType } from "./resources/authorizedKeys";
 import { backupAccessType } from "./resources/backupAccess";
 import { certificateType } from "./resources/certificate";
 import { certificateAuthorityType } from "./resources/certificateAuthority";
+import { withClaims } from "./resources/claims";
 import { cloudProjectType } from "./resources/cloudProject";
 import { Connections, getOrCreate, readPluginConfig } from "./resources/connections";
 import { generatedSecretType } from "./resources/generatedSecret";
@@ -81,7 +82,7 @@ async function startPlugin(): Promise<void> {
                 WorkData: workDataType({ ssh: sessionSsh, connectMarathon: (one) => connections.connectMarathon(one) }),
                 ZooKeeperOwner: zookeeperOwnerType(zookeeperClient),
                 ZooKeeperRoot: zookeeperRootType(rootClient),
-                ...createServiceTypes(connections, presentServers),
+                ...withClaims(createServiceTypes(connections, presentServers)),
             },
         ),
         functions: {

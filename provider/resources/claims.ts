@@ -1,10 +1,10 @@
 /** Refuses a second resource for the same app, job, quota or service port. Which one the server got would be left to chance. */
-import { stableText } from "../../clients/definitions/compare";
 import { listServicePorts } from "../../clients/marathon/definitions/conflicts";
 import { asObject, asString, UNKNOWN } from "../../common/json";
 import { nameOf } from "../urn";
 import type { Properties } from "../wire";
 import { refuseUnless, type ResourceType } from "./resource";
+import { listAddresses } from "./serverAccess";
 
 /** What only one resource may have on a server, with the code that a site's check has for the same mistake. */
 interface Claim {
@@ -32,10 +32,12 @@ const CLAIMS: Readonly<Record<string, (inputs: Properties) => Claim[]>> = {
 };
 
 /** One key for each address of its server. None if a preview does not know what it claims. */
-function listKeys({ thing }: Claim, { server, masters, definition }: Properties): string[] {
-    if (server === UNKNOWN || definition === UNKNOWN) return [];
-    const addresses = [asObject(server)["urls"] ?? masters ?? ""].flat();
-    return addresses.map((address) => stableText([thing, address])).filter((key) => !key.includes(UNKNOWN));
+function listKeys({ thing }: Claim, inputs: Properties): string[] {
+    const { server, masters, definition } = inputs;
+    if ([server, asObject(server)["urls"], masters, definition].includes(UNKNOWN)) return [];
+    const addresses = listAddresses(inputs);
+    const keys = (addresses.length > 0 ? addresses : [""]).map((address) => `${thing} at ${address}`);
+    return keys.filter((key) => !key.includes(UNKNOWN));
 }
 
 /** The engine checks each declared resource in every run, and no other. */

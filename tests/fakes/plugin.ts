@@ -20,6 +20,7 @@ import type { FileState, HostRequest, Observation } from "../../provider/host/in
 import { backupAccessType } from "../../provider/resources/backupAccess";
 import { certificateType } from "../../provider/resources/certificate";
 import { certificateAuthorityType } from "../../provider/resources/certificateAuthority";
+import { withClaims } from "../../provider/resources/claims";
 import { cloudProjectType } from "../../provider/resources/cloudProject";
 import { ANY_BALANCER } from "../../clients/marathon/balancer/addresses";
 import type { AskBalancers } from "../../clients/marathon/balancer/serving";
@@ -337,7 +338,7 @@ const server = new ProviderServer({
             isRootOwned: () => Promise.resolve(true),
             releaseRoot: () => Promise.resolve(),
         }),
-        ...createServiceTypes(connections, presentServers),
+        ...withClaims(createServiceTypes(connections, presentServers)),
     },
     functions: {
         checkCloud: () => Promise.resolve({ unreached: "it is a fake", problems: [], servers: [] }),
