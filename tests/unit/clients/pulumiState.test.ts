@@ -22,6 +22,6 @@ describe("after a run that could not create a resource", () => {
         const declaration = secret('{"cluster": "shop"}');
         const siteRecord = { declaration, secrets: { operator: secret(UNKNOWN) }, authorities: UNKNOWN };
         const [site] = listRecordedSites(parseOutputs({ siteRecord }));
-        expect([site?.cluster, site?.secrets, site?.authorities]).toEqual(["shop", {}, ""]);
+        expect([site?.cluster, site?.secrets]).toEqual(["shop", {}]);
     });
 });

@@ -3,7 +3,6 @@ import { formatIssues, planSite, type SitePlan } from "../../../site";
 import { loadStack } from "../../../site/load";
 import { listServices } from "../../../site/plan/services";
 import { connectMachines } from "../../../stack/connections";
-import type { StackState } from "../../../stack/pulumiStack";
 import "../../../workloads";
 
 function planModel(): SitePlan {
@@ -12,7 +11,7 @@ function planModel(): SitePlan {
     return result.plan;
 }
 
-test("without a bastion, every service on a machine gets its host keys, and nothing else changes", async () => {
+test("without a bastion, every service on a machine gets its host keys, and nothing else changes", () => {
     const plan = planModel();
     const resources = plan.instances.map(({ host, connection }) => ({
         urn: host,
@@ -20,8 +19,7 @@ test("without a bastion, every service on a machine gets its host keys, and noth
         inputs: { host, connection: { ...connection, address: "192.0.2.1" } },
         outputs: { hostKeys: [`ssh-ed25519 ${host}`] },
     }));
-    const state = { resources } as unknown as StackState;
-    const connected = await connectMachines(plan, { exportState: () => Promise.resolve(state) });
+    const connected = connectMachines(plan, resources);
 
     const machines = plan.instances.map(({ host }) => host);
     const expected = listServices(plan).map((spec) =>
