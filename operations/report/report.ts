@@ -25,7 +25,7 @@ import { groupByLines, type LineGroup } from "./lineGroups";
 import { planRollout, type RolloutStep } from "./rollout";
 import { groupSetup, isSetupStep, type SetupChange } from "./setupChanges";
 import { findIssues, type ReportedIssue } from "./warnings";
-import { type WorkChange, workChange } from "./workChanges";
+import { mergeRenamings, type WorkChange, workChange } from "./workChanges";
 
 export interface CloudGroup extends Omit<CloudChange, "name" | "protect"> {
     readonly names: readonly string[];
@@ -190,7 +190,8 @@ function describeCommand({ change, before, after }: Step): string[] {
 const actionOrder: readonly HostAction[] = ["leaves", "moves to another machine", "changes", "joins"];
 
 /** @param backups undefined for a recorded preview */
-export function createReport(preview: Preview, backups?: Backups): Report {
+export function createReport(previewed: Preview, backups?: Backups): Report {
+    const preview = { ...previewed, steps: mergeRenamings(previewed.steps) };
     const { steps, stack, site, failed } = preview;
     const hosts = steps.flatMap((step) => hostChange(step) ?? []);
     const implied = findImpliedSteps(steps);

@@ -1,8 +1,11 @@
 /** Changes of apps, jobs and operator settings. */
+import { isDeepStrictEqual } from "node:util";
 import type { App } from "../../clients/marathon/definitions";
 import { canExceedCount, hasHealthCheck, upgradeLimitsOf } from "../../clients/marathon/definitions/upgrade";
 import { isOwnerGroup } from "../../clients/marathon/owners";
+import { asObject } from "../../common/json";
 import { formatCount } from "../../common/wording";
+import { identifyWork } from "../../provider/resources/sameWork";
 import type { Step } from "../../stack/preview/steps";
 
 export interface WorkChange {
@@ -73,6 +76,39 @@ function idOf(step: Step): string {
     const definition = { ...definitionOf(step, "before"), ...definitionOf(step, "after") };
     const id = definition["id"] ?? inputs["groupId"] ?? inputs["role"];
     return typeof id === "string" ? id : step.name;
+}
+
+function listKeys({ type }: Step, state: Step["before"]): string[] {
+    if (titles[type] === undefined || !state?.id) return [];
+    return identifyWork(state.id, asObject(state.inputs)).map((key) => `${type} ${key}`);
+}
+
+/** The new resource is compared with the old one, not with nothing. */
+function toRenaming(created: Step, { before }: Step): Step {
+    const isSame = isDeepStrictEqual(before?.inputs, created.after?.inputs);
+    const text = "is renamed: nothing restarts";
+    // The plugin's own verdict comes first, if it has one.
+    const facts = [
+        ...created.facts,
+        ...(isSame ? [{ kind: "workEffect", restartedTasks: 0, text, message: text } as const] : []),
+    ];
+    return { ...created, change: "update", before, facts };
+}
+
+/** Leaves out the deletions that the plugin skips, because another resource declares the same app, job or setting. */
+export function mergeRenamings(steps: readonly Step[]): readonly Step[] {
+    const deleted = steps.filter(({ change }) => change === "delete");
+    if (deleted.length === 0) return steps;
+    const declared = new Map(steps.flatMap((step) => listKeys(step, step.after).map((key) => [key, step] as const)));
+    const replaced = new Map<Step, Step | undefined>();
+    for (const old of deleted) {
+        const heir = listKeys(old, old.before)
+            .map((key) => declared.get(key))
+            .find(Boolean);
+        if (heir !== undefined) replaced.set(old, undefined);
+        if (heir?.change === "create") replaced.set(heir, toRenaming(heir, old));
+    }
+    return steps.flatMap((step) => (replaced.has(step) ? (replaced.get(step) ?? []) : step));
 }
 
 /** @returns undefined for a step that changes none of these */
