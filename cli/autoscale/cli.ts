@@ -16,8 +16,9 @@ import { startPage } from "../../programs/pages/server";
 import { answerStatus } from "../../programs/service/statusServer";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
 import { deploy } from "../../stack/deploy/deploy";
-import { locateStack, requirePlan, type StackLocation, type ValidSite } from "../../stack/location";
+import { requirePlan, type StackLocation, type ValidSite } from "../../stack/location";
 import { PulumiStack } from "../../stack/pulumiStack";
+import { locateSite, readRecordedSites } from "../../stack/recordedSite";
 import type { AutoscaleOptions } from "./verb";
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
@@ -69,7 +70,9 @@ export async function serve(location: StackLocation, bundle?: string): Promise<n
 /** @returns the exit status */
 export async function runAutoscale(options: AutoscaleOptions): Promise<number> {
     if (options.serve && options.json) throw new UsageError("--serve excludes --json");
-    const location = locateStack(options);
+    const location = await locateSite(options, async (stack) => (await readRecordedSites(stack)).slice(0, 1));
+    if (location.recorded !== undefined)
+        throw new UsageError("only the site of a stack file can have an autoscaler; see docs/autoscaling.md");
     if (options.serve) return serve(location);
     Object.assign(process.env, prepareCloudVariables(location, "change"));
     const autoscaler = createAutoscaler(location);

@@ -7,8 +7,9 @@ import { firstLine, UsageError, UserError } from "../../common/errors";
 import { isImageName } from "../../common/imageName";
 import { formatIssues } from "../../common/issue";
 import { hideUrlCredentials } from "../../common/urlCredentials";
-import { loadStack } from "../../site/load";
-import { locateStack, type StackLocation } from "../../stack/location";
+import { loadSite, type StackLocation } from "../../stack/location";
+import { listDeclaredSites } from "../../stack/program/inspect";
+import { locateSite } from "../../stack/recordedSite";
 import { SiteStack } from "../../stack/siteStack";
 import { addPins, findUnpinned, type UnpinnedSource } from "./sources";
 import type { PinOptions } from "./verb";
@@ -21,8 +22,9 @@ function readAuthorities(file: string): string {
     }
 }
 
-async function readLogin({ folder, stack }: StackLocation, secret: string): Promise<string> {
-    const login = await new SiteStack({ folder, stack }).readOnly().readConfigSecret(secret);
+async function readLogin(location: StackLocation, secret: string): Promise<string> {
+    const { stack } = location;
+    const login = await new SiteStack(location).readOnly().readConfigSecret(secret);
     if (login !== undefined) return login;
     throw new UserError(`the stack has no secret ${secret}: pulumi-mesos config set -s ${stack} --secret ${secret}`);
 }
@@ -39,16 +41,18 @@ async function hashSource(unpinned: UnpinnedSource, location: StackLocation, ca:
 
 /** @returns the exit status */
 export async function pinSources(options: PinOptions): Promise<number> {
-    const location = locateStack(options);
-    const { file } = location;
+    const location = await locateSite(options, listDeclaredSites);
+    const { file, recorded } = location;
     const ca = options.ca === undefined ? undefined : readAuthorities(options.ca);
-    const stack = loadStack(file);
+    const stack = loadSite(location);
     if (stack.issues.length > 0) throw new UserError(formatIssues(stack.locate(stack.issues, file)));
-    const text = readFileSync(file, "utf8");
+    const text =
+        recorded === undefined ? readFileSync(file, "utf8") : JSON.stringify({ config: { site: recorded.config } });
     const sources = findUnpinned(text);
     const pins = [];
     for (const unpinned of sources) {
-        const line = text.slice(0, unpinned.offset).split("\n").length;
+        const place =
+            recorded === undefined ? `${file}:${text.slice(0, unpinned.offset).split("\n").length}` : "the program";
         const title = `${unpinned.path}: ${hideUrlCredentials(unpinned.source)}`;
         try {
             const sha256 = await hashSource(unpinned, location, ca);
@@ -56,11 +60,13 @@ export async function pinSources(options: PinOptions): Promise<number> {
             process.stdout.write(`${title}\n  sha256: ${sha256}\n`);
         } catch (error) {
             const fix = "correct the source, or use another one: see docs/systems.md#where-the-programs-come-from";
-            process.stderr.write(`${file}:${line}: ${title}: ${firstLine(error)}\n  fix: ${fix}\n`);
+            process.stderr.write(`${place}: ${title}: ${firstLine(error)}\n  fix: ${fix}\n`);
         }
     }
     if (sources.length === 0) process.stdout.write("no source lacks a checksum\n");
-    if (pins.length > 0) {
+    if (pins.length > 0 && recorded !== undefined)
+        process.stdout.write("add each `sha256` beside its `source` in the program\n");
+    else if (pins.length > 0) {
         if (readFileSync(file, "utf8") !== text) throw new UserError(`${file} has changed meanwhile: run pin again`);
         writeFileSync(file, addPins(text, pins));
         process.stdout.write(`wrote ${file}\n`);

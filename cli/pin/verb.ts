@@ -1,17 +1,19 @@
-import { type OptionsOf, stackVerb } from "../verb";
+import { clusterOption, type OptionsOf, stackVerb } from "../verb";
 
 const declarePin = () =>
     stackVerb("pin", {
         summary: "add the missing checksums of images, archives and package files",
         description:
-            "Reads each `source` in the stack file that has no `sha256`, and writes its checksum beside it. Hosts then install exactly what the source has now. Existing checksums are not changed: remove one to pin its source again.",
+            "Reads each `source` in the stack file that has no `sha256`, and writes its checksum beside it. Hosts then install exactly what the source has now. Existing checksums are not changed: remove one to pin its source again. For the site of a program, it only prints the checksums.",
         changesSite: false,
         exitStatuses: {
             0: "every source has a checksum",
             1: "some sources could not be read; the others were pinned",
             3: "the stack file could not be read or written",
         },
-    }).option("--ca <FILE>", "certificates of further authorities to trust, PEM");
+    })
+        .addOption(clusterOption())
+        .option("--ca <FILE>", "certificates of further authorities to trust, PEM");
 
 export type PinOptions = OptionsOf<typeof declarePin>;
 

@@ -3,8 +3,8 @@ import { statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { isUsageError, UsageError, UserError } from "../../common/errors";
 import { formatMiB } from "../../common/wording";
-import { loadSite, type RecordedSite, type StackLocation } from "../../stack/location";
-import { inspectProgram } from "../../stack/program/inspect";
+import { loadSite } from "../../stack/location";
+import { listDeclaredSites } from "../../stack/program/inspect";
 import { locateSite } from "../../stack/recordedSite";
 import { type TriedTask, tryWork } from "../../workloads/trials";
 import { watchInterruption } from "../interruption";
@@ -12,18 +12,10 @@ import type { RunOptions } from "./verb";
 
 const tell = (line: string): void => void process.stderr.write(`${line}\n`);
 
-/** A program runs under mocks, so a trial has the campaign as it is now, and needs no state. */
-async function listProgramSites(location: StackLocation): Promise<readonly RecordedSite[]> {
-    const { sites, failure } = await inspectProgram(location);
-    if (sites.length === 0 && failure !== undefined)
-        throw new UsageError(`the program fails when it runs without the engine: ${failure}`);
-    return sites;
-}
-
 async function findTarget(name: string, options: RunOptions): Promise<Parameters<typeof tryWork>[0]> {
     const { stack, cwd } = options;
     const readSite = async (folder: string | undefined) => {
-        const location = await locateSite({ ...options, cwd: folder }, listProgramSites);
+        const location = await locateSite({ ...options, cwd: folder }, listDeclaredSites);
         return { ...location, stack: loadSite(location) };
     };
     if (!/\.(?:ya?ml|json)$/i.test(name)) return { name, site: await readSite(cwd) };

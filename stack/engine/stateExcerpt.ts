@@ -19,6 +19,7 @@ import { pathToFileURL } from "node:url";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { asObject, asString } from "../../common/json";
 import { findPending } from "../../provider/pending";
+import { listServerSources } from "../../site/deployed/record";
 
 /** That of about 600 agents. */
 export const LARGE_STATE_BYTES = 8 * 2 ** 20;
@@ -40,9 +41,14 @@ function shortenState(text: string): string {
         return isFirst || findPending(outputs) !== undefined;
     };
     const { latest } = state.checkpoint;
-    // The engine refuses dependencies on resources that are missing.
-    const independent = { dependencies: undefined, propertyDependencies: undefined, deletedWith: undefined };
-    latest.resources = latest.resources.filter(isNeeded).map((resource) => ({ ...resource, ...independent }));
+    const needed = latest.resources.filter(isNeeded);
+    const urns = new Set(needed.map(({ urn }) => urn));
+    // The engine refuses dependencies on resources that are missing. Those of its server tell the site of a program's app.
+    latest.resources = needed.map((resource) => {
+        const server = listServerSources(resource).filter((urn) => urns.has(urn));
+        const propertyDependencies = server.length === 0 ? undefined : { server };
+        return { ...resource, dependencies: undefined, propertyDependencies, deletedWith: undefined };
+    });
     return JSON.stringify(state);
 }
 

@@ -9,6 +9,7 @@ import {
     shortStackName,
 } from "../../clients/pulumiProject";
 import type { RecordedResource } from "../../clients/pulumiState";
+import { UsageError } from "../../common/errors";
 import { asObject, asString, type Json, omitUndefined } from "../../common/json";
 import { PROJECT_DIR } from "../../common/project";
 import { UNREAD_SECRET } from "../../components/site/inspector";
@@ -133,4 +134,12 @@ export async function inspectProgram(
                 work,
             })),
     };
+}
+
+/** For a verb that wants the sites as they are declared now, and needs no state. @throws {UsageError} if the program fails before it has one */
+export async function listDeclaredSites(location: StackLocation): Promise<readonly RecordedSite[]> {
+    const { sites, failure } = await inspectProgram(location);
+    if (sites.length === 0 && failure !== undefined)
+        throw new UsageError(`the program fails when it runs without the engine: ${failure}`);
+    return sites;
 }
