@@ -6,9 +6,9 @@
  * const site = new MesosSite(); // the site in the stack's configuration
  */
 import "./workloads/components";
-import { correctErrorStacks } from "./components/errorStacks";
+import { tuneSdk } from "./components/sdkTuning";
 
-correctErrorStacks();
+tuneSdk();
 
 // The plugin's other resources are parts of a site, which only its components can fill in.
 export type * from "./provider/sdk/connection";
@@ -38,5 +38,6 @@ export { MetronomeService, type MetronomeSettings } from "./components/metronome
 export { Monitoring, type MonitoringSettings } from "./components/monitoring/monitoring";
 export { OpenStackHost, type OpenStackHostArgs } from "./components/openstack/openStackHost";
 export type { DeclaredHost } from "./components/shared/host";
+export type { StackOutputs } from "./components/site/outputs";
 export type { WorkloadOutputs } from "./components/workload";
 export { ZooKeeperEnsemble, type ZooKeeperSettings } from "./components/zookeeper/zooKeeperEnsemble";

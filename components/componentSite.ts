@@ -5,6 +5,7 @@ import type { SiteDeclaration } from "../schema/declaration";
 import type { CloudSettings } from "./openstack/programCloud";
 import { type Section, SiteDraft } from "./site/draft";
 import type { SecretInputs, WithInputs } from "./site/inputs";
+import type { StackOutputs } from "./site/outputs";
 import type { WorkloadOutputs } from "./workload";
 
 /** The fields of the [stack file](../docs/reference.md) that are not components. The default of `cluster` is the site's name. */
@@ -59,6 +60,11 @@ export class ComponentSite {
     public waitFor<T>(work: Promise<T>): Promise<T> {
         draftOf(this).deadline.waitFor(work);
         return work;
+    }
+
+    /** For the program to export, so that `stack output` works as for a stack file. */
+    public get outputs(): StackOutputs {
+        return draftOf(this).outputs.forStack();
     }
 
     /** Addresses of the site's servers, by kind, when the masters serve. */

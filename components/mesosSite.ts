@@ -11,10 +11,11 @@ import { readStackValue } from "./shared/stackConfig";
 import { type SecretInputs, SiteInputs, type WithInputs } from "./site/inputs";
 import type { Origins } from "./site/inspector";
 import { SiteDeadline } from "./site/programEnd";
-import { createProgramSite, type ProgramSite, recordSite, SiteOutputs } from "./site/programSite";
+import { createProgramSite, type ProgramSite, SiteOutputs } from "./site/programSite";
 import { SiteWork } from "./site/siteWork";
 import { useStackFileSite } from "./site/stackFileSite";
 import { failOnceUnderMocks } from "./site/underMocks";
+import type { StackOutputs } from "./site/outputs";
 import { wholeLayout } from "./site/wholeLayout";
 import type { WorkloadOutputs } from "./workload";
 import { keepMessage, planEarly } from "./site/createSite";
@@ -126,7 +127,7 @@ export class MesosSite extends pulumi.ComponentResource {
         };
         this.authorities = outputs.read((site) => site.authorities);
         this.frameworks = outputs.frameworks({ ...written.frameworks, ...written.readers });
-        this.registerOutputs(outputs.describe((site) => ({ cluster: this.cluster, ...recordSite(site) })));
+        this.registerOutputs(outputs.describe(() => ({ cluster: this.cluster })));
     }
 
     /** For components that are not children of the site, but inherit its options and count as part of it. */
@@ -152,6 +153,11 @@ export class MesosSite extends pulumi.ComponentResource {
     public waitFor<T>(work: Promise<T>): Promise<T> {
         this.#deadline.waitFor(work);
         return work;
+    }
+
+    /** For the program to export, so that `stack output` works as for a stack file. */
+    public get outputs(): StackOutputs {
+        return this.#outputs.forStack();
     }
 
     /** The argument `server` of apps, pods and groups, which then wait for Marathon. */

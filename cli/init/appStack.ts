@@ -1,20 +1,23 @@
 /** `init --apps-of`: a stack for a team's apps on the Marathon of a site. */
+import { join, relative } from "node:path";
 import { stringify } from "yaml";
 import { hasBastion } from "../../clients/ssh/connection";
 import { UsageError } from "../../common/errors";
 import { suggestName } from "../../common/nearest";
-import { openSite } from "../../operations/observe/connect";
+import { quoteForShell } from "../../common/formats/shell";
+import { PROJECT_DIR } from "../../common/project";
+import { type OpenSite, openSite } from "../../operations/observe/connect";
 import { planBalancerAccess } from "../../site/plan/balancerAccess";
 import { principalSecret } from "../../site/plan/principals";
 import { routeToScheduler } from "../../site/plan/routes";
 import { schedulerServer } from "../../site/plan/schedulers";
 import { valuesIn } from "../../site/plan/secrets";
-import type { SitePlan } from "../../site/plan/types";
-import type { SiteConfig } from "../../site/schema";
 import { hasPlaceholder } from "../../site/unknownValues";
+import type { ValidSite } from "../../stack/location";
 import { findOwnProgram } from "../../stack/program/inspect";
 import { readStackSecrets } from "../../stack/stackSecrets";
 import { stackHeader } from "./files";
+import { findPackageSource } from "./source";
 
 const MARATHON_PASSWORD = "marathon-password";
 
@@ -25,25 +28,20 @@ export interface AppStack {
     readonly advice: string;
 }
 
-interface Source {
-    readonly stack: string;
-    readonly site: SiteConfig;
-    readonly plan: SitePlan;
-}
+/** Where the site is declared, for messages. */
+const nameSource = ({ stack, recorded }: ValidSite): string =>
+    recorded === undefined ? `Pulumi.${stack}.yaml` : "the program";
 
 /** @returns undefined if the site has no reader for the team */
-function chooseReader(
-    name: string,
-    given: string | undefined,
-    { stack, site: { readers } }: Source,
-): string | undefined {
+function chooseReader(name: string, given: string | undefined, source: ValidSite): string | undefined {
+    const { readers } = source.site;
     if (given === undefined) return name in readers ? name : undefined;
     if (given in readers) return given;
-    const fix = suggestName(given, Object.keys(readers)) ?? `declare it under \`readers\` in Pulumi.${stack}.yaml`;
+    const fix = suggestName(given, Object.keys(readers)) ?? `declare it under \`readers\` in ${nameSource(source)}`;
     throw new UsageError(`--reader is "${given}", but the site has no such reader\n  fix: ${fix}`);
 }
 
-function declareStack(name: string, folder: string, reader: string | undefined, { site, plan }: Source): object {
+function declareStack(name: string, folder: string, reader: string | undefined, { site, plan }: ValidSite): object {
     const { urls, ca, user, passwordSecret } = schedulerServer("marathon", site, plan);
     const { endpoints, tls } = plan.masters;
     const principal = site.marathon?.principal ?? "";
@@ -75,16 +73,42 @@ function declareStack(name: string, folder: string, reader: string | undefined, 
     };
 }
 
-const adviseOwnProject = (name: string, stack: string): string =>
-    `\nEvery stack of this project runs its program, so ${name} needs its own project. Move Pulumi.${name}.yaml and ${name}-apps\n` +
-    `to a new folder, install the package there, and run "pulumi-mesos init" and every command with -s ${name} in it.\n` +
-    `For the passwords, export the site's \`workloads\` and \`frameworks\` from the program (docs/teams.md), and run up -s ${stack}.\n`;
+function explainOwnProject(name: string, { stack, resources, recorded }: OpenSite): string {
+    const { outputs = {} } =
+        (recorded?.resources ?? resources).find(({ type }) => type === "pulumi:pulumi:Stack") ?? {};
+    const exports =
+        "workloads" in outputs && "frameworks" in outputs
+            ? ""
+            : `The passwords are among the site's outputs. Add this line to the program, and run up -s ${stack}:\n` +
+              "  export const { cluster, endpoints, operator, authorities, frameworks, workloads } = site.outputs;\n";
+    return `\nEvery stack of this project runs its program, so ${name} needs its own project.\n${exports}`;
+}
 
-function advise(name: string, reader: string | undefined, source: Source): string {
+/** A folder inside the site's project would belong to that. */
+function listMoveSteps(name: string, siteFolder: string): string {
+    const path = `${siteFolder}-${name}`;
+    const folder = quoteForShell(relative(".", path));
+    const files = [`Pulumi.${name}.yaml`, `${name}-apps`].map((file) =>
+        quoteForShell(relative(".", join(siteFolder, file))),
+    );
+    return [
+        `mkdir ${folder}`,
+        `npx pulumi-mesos init -C ${folder}`,
+        `mv ${files.join(" ")} ${folder}`,
+        `cd ${folder}`,
+        `npm install --prefix . ${quoteForShell(`pulumi-mesos@${findPackageSource(PROJECT_DIR, path)}`)}`,
+    ]
+        .map((step) => `  ${step}\n`)
+        .join("");
+}
+
+function advise(name: string, reader: string | undefined, source: OpenSite): string {
     const { stack, site, plan } = source;
+    const isMoved = findOwnProgram(source.folder) !== undefined;
+    const siteOptions = `-s ${stack}${isMoved ? ` -C ${quoteForShell(source.folder)}` : ""}`;
     const setSecret = (secret: string, output: string, field: string): string =>
         `  npx pulumi-mesos config set -s ${name} --secret ${secret}\n` +
-        `    # ${field} in: npx pulumi-mesos stack output -s ${stack} --show-secrets ${output}\n`;
+        `    # ${field} in: npx pulumi-mesos stack output ${siteOptions} --show-secrets ${output}\n`;
     const hasPassword = schedulerServer("marathon", site, plan).passwordSecret !== undefined;
     const secrets = [
         hasPassword ? setSecret(MARATHON_PASSWORD, "workloads", "marathon.password") : "",
@@ -93,19 +117,20 @@ function advise(name: string, reader: string | undefined, source: Source): strin
     const users = site.frameworks[site.marathon?.principal ?? ""]?.users ?? ["nobody"];
     const seesOutput = (site.readers[reader ?? ""]?.sandboxes ?? []).length > 0;
     const logs =
-        `\nFor \`logs\`, the team needs a reader that may open sandboxes. Add it to Pulumi.${stack}.yaml, and run up there:\n` +
+        `\nFor \`logs\`, the team needs a reader that may open sandboxes. Add it to ${nameSource(source)}, and run up there:\n` +
         `  readers: {${reader ?? name}: {sandboxes: [${users.join(", ")}]}}\n` +
         (reader === undefined ? `Then write \`reader: ${name}\` under masters.existing in Pulumi.${name}.yaml.\n` : "");
     return [
+        isMoved ? explainOwnProject(name, source) : "",
         seesOutput || site.authentication.http === false ? "" : logs,
         site.firewall.clients.length === 0
-            ? `\nThe site admits no client yet: add the team's network to firewall.clients in Pulumi.${stack}.yaml, and run up there.\n`
+            ? `\nThe site admits no client yet: add the team's network to firewall.clients in ${nameSource(source)}, and run up there.\n`
             : "",
         hasBastion(routeToScheduler(source, "marathon"))
             ? "\nThe site is behind a bastion: add `ssh.proxyJump` for it (docs/bastions.md).\n"
             : "",
         `\nThe site's passphrase opens all of its secrets, so give this stack its own: set PULUMI_CONFIG_PASSPHRASE\nto a new one for every command with -s ${name}. The first one creates the stack with it.\n`,
-        `\nNext:\n${secrets}  # put the definitions into ${name}-apps\n  npx pulumi-mesos up -s ${name}\n`,
+        `\nNext:\n${isMoved ? listMoveSteps(name, source.folder) : ""}${secrets}  # put the definitions into ${name}-apps\n  npx pulumi-mesos up -s ${name}\n`,
     ].join("");
 }
 
@@ -120,7 +145,7 @@ export async function proposeAppStack(
     const { site } = open;
     if (site.marathon === undefined) throw new UsageError(`--apps-of is "${stack}", but that site has no Marathon`);
     const { plan } = open.plan.certificates === undefined ? open : await readStackSecrets(open.plan, open.state);
-    const source = { stack, site, plan };
+    const source = { ...open, plan };
     const reader = chooseReader(name, givenReader, source);
     const folder = `${name}-apps`;
     const text = stringify(
@@ -131,6 +156,5 @@ export async function proposeAppStack(
         throw new UsageError(
             `the addresses or certificates of ${stack} are not known yet\n  fix: run pulumi-mesos up -s ${stack} first, with access to its state`,
         );
-    const move = findOwnProgram(open.folder) === undefined ? "" : adviseOwnProject(name, stack);
-    return { text: `${stackHeader}${text}`, folder, advice: move + advise(name, reader, source) };
+    return { text: `${stackHeader}${text}`, folder, advice: advise(name, reader, source) };
 }

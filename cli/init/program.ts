@@ -141,7 +141,7 @@ export function renderProgram(name: string, stackFile: string): string {
         ),
         listComponents("marathon", "loadBalancer", "metronome"),
         listComponents("marathon").length === 0 ? [] : [APP_EXAMPLE],
-        ["export const {endpoints, workloads} = site;"],
+        ["export const {cluster, endpoints, operator, authorities, frameworks, workloads} = site.outputs;"],
     ];
     return paragraphs.flatMap((lines) => (lines.length === 0 ? [] : `${lines.join("\n")}\n`)).join("\n");
 }

@@ -4,7 +4,7 @@ import { GeneratedSecret, type GeneratedSecretArgs } from "../../provider/sdk";
 import { CHOICES } from "../../site/deployed/choices";
 import { FORMER_SERVICES, type FormerService } from "../../site/deployed/formerServices";
 import type { LeavingServer } from "../../site/deployed/leaving";
-import { SECRETS_TYPE } from "../../site/deployed/record";
+import { SECRETS_TYPE, SITE_RECORD } from "../../site/deployed/record";
 import { fillSecrets, secretsIn, valuesIn } from "../../site/plan/secrets";
 import type { ManagedFile, SecretPlan } from "../../site/plan/types";
 import { hasPlaceholder } from "../../site/unknownValues";
@@ -43,7 +43,8 @@ export class SiteSecrets extends pulumi.ComponentResource {
      * @param created values from other resources, such as certificates, by the names in their marks. @default - none
      * @param leaving by the name of a secret, the servers that have it and are being removed. @default - none
      * @param opts options of the resource
-     * @param choices recorded here, because every site has this component. @default - they are unknown
+     * @param record makes the site's record, which is kept here because every site has this component
+     * @param choices recorded for the same reason. @default - they are unknown
      * @param formerServices recorded for the same reason. @default - none
      */
     public constructor(
@@ -53,6 +54,7 @@ export class SiteSecrets extends pulumi.ComponentResource {
         created: ReadonlyMap<string, pulumi.Output<string>> = new Map(),
         leaving: ReadonlyMap<string, readonly LeavingServer[]> = new Map(),
         opts?: pulumi.ComponentResourceOptions,
+        record?: (secrets: SiteSecrets) => object,
         choices?: readonly string[],
         formerServices?: Promise<readonly FormerService[] | undefined>,
     ) {
@@ -70,7 +72,7 @@ export class SiteSecrets extends pulumi.ComponentResource {
             );
         }
         for (const [mark, value] of created) this.values.set(mark, value);
-        this.registerOutputs({ [CHOICES]: choices, [FORMER_SERVICES]: formerServices });
+        this.registerOutputs({ [SITE_RECORD]: record?.(this), [CHOICES]: choices, [FORMER_SERVICES]: formerServices });
     }
 
     private generate(name: string, args: GeneratedSecretArgs): pulumi.Output<string> {

@@ -165,6 +165,7 @@ export class SiteDraft {
         return {
             owner,
             releaseOwner: this.releaseOwner,
+            isEnsembleOnly: !this.hasMasters,
             optionsFor: (part) => ({ parent: componentOf(part) }),
             hosts: this.hosts,
             zookeeper: (args) => createEnsemble(owner, args),

@@ -24,7 +24,7 @@ interface PartKind {
     /** The section's fields that name the hosts. */
     readonly place: (hosts: string[]) => object;
     /** The component's outputs in the state. @default - none */
-    readonly record?: (site: ProgramSite, draft: SiteDraft) => pulumi.Inputs | Promise<pulumi.Inputs>;
+    readonly record?: (site: ProgramSite) => pulumi.Inputs | Promise<pulumi.Inputs>;
 }
 
 export abstract class SitePart extends pulumi.ComponentResource {
@@ -45,7 +45,7 @@ export abstract class SitePart extends pulumi.ComponentResource {
         const title = `${type.slice(type.lastIndexOf(":") + 1)} "${name}"`;
         draft.addPart(path, title, this, { ...fields, ...(hosts && place(hosts.map((host) => host.name))) });
         for (const host of hosts ?? []) draft.addHost(host);
-        if (record !== undefined) this.registerOutputs(draft.outputs.describe((created) => record(created, draft)));
+        if (record !== undefined) this.registerOutputs(draft.outputs.describe(record));
     }
 
     /** The SDK waits for this before it looks for the children of a component in `dependsOn`. */

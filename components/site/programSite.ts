@@ -3,7 +3,6 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Issue } from "../../common/issue";
 import type { MarathonServerInput, MastersInput, ServerInput } from "../../provider/sdk";
 import { markAddresses } from "../../provider/sdk/siteMark";
-import { SITE_RECORD, type SiteRecord } from "../../site/deployed/record";
 import { withDependencies } from "../shared/outputs";
 import type { Scope } from "../shared/scope";
 import { makeError } from "../shared/stackFile";
@@ -12,6 +11,8 @@ import type { WorkloadOutputs } from "../workload";
 import { createSite } from "./createSite";
 import type { SiteInputs } from "./inputs";
 import { findInspector, findOrigin, type Origins } from "./inspector";
+import { selectOutputs, type StackOutputs } from "./outputs";
+import type { ProgramRecord } from "./record";
 import type { Layout, Site } from "./site";
 import type { SiteWork } from "./siteWork";
 import { requireStackFileSite } from "./stackFileSite";
@@ -48,27 +49,22 @@ export function createProgramSite(
         work: work.read(),
     }));
     scope.tie = inputs.tie;
+    const record = layout.isEnsembleOnly === true ? undefined : describeProgram(inputs);
     const site = createSite(
         { declaration, secrets, program: work.close(), locate: declaration === undefined ? undefined : locate },
-        { ...layout, program: work },
+        { ...layout, program: work, record },
     );
     return site instanceof Promise ? site.then((later) => ({ site: later, inputs })) : { site, inputs };
 }
 
-/** The outputs of a site's component, from which verbs know the site. */
-export function recordSite({ site, inputs }: ProgramSite): pulumi.Inputs {
-    const { declaration } = inputs;
-    if (declaration === undefined) return {};
-    const passwords = Object.values(site.servers).flatMap((server) => server?.passwordSecret ?? []);
-    const names = [site.plan.operator.secret, ...passwords];
-    const record: Record<keyof SiteRecord, unknown> = {
-        name: inputs.site,
+/** Undefined for the site of the stack file. */
+function describeProgram({ declaration, givenTexts, secrets, tie }: SiteInputs): ProgramRecord | undefined {
+    if (declaration === undefined) return undefined;
+    return {
         // Its URLs may contain logins.
-        declaration: pulumi.secret(inputs.tie(JSON.stringify(declaration))),
-        secrets: Object.fromEntries(names.map((name) => [name, site.readSecret(name)])),
-        authorities: site.authorities,
+        declaration: pulumi.secret(tie(JSON.stringify(declaration))),
+        secrets: Object.fromEntries(Object.keys(givenTexts).map((name) => [name, secrets.value(name)])),
     };
-    return { [SITE_RECORD]: record };
 }
 
 /** Values of a site that is planned later. */
@@ -81,6 +77,10 @@ export class SiteOutputs {
     /** For `registerOutputs`. A site that was not planned has none. */
     public describe(select: (site: ProgramSite) => pulumi.Inputs | Promise<pulumi.Inputs>): Promise<pulumi.Inputs> {
         return this.created.then(select, () => ({}));
+    }
+
+    public forStack(): StackOutputs {
+        return selectOutputs((select) => this.created.then(({ site, inputs }) => inputs.tie(select(site))));
     }
 
     /** @param after the resources that the value depends on */

@@ -45,6 +45,7 @@ import { createWorkData, type DataLookup } from "../shared/workData";
 import { workloadComponents, type WorkloadOutputs, type WorkloadSite } from "../workload";
 import type { IZooKeeperEnsemble, ZooKeeperEnsembleArgs } from "../zookeeper/ensemble";
 import type { MissingAddresses } from "./missingAddresses";
+import { createRecord, type ProgramRecord } from "./record";
 import { createHosts } from "./siteHosts";
 
 type Options = pulumi.ComponentResourceOptions;
@@ -62,6 +63,10 @@ export interface Layout {
     readonly cloud?: ProgramCloud;
     /** @default - the stack file declares all work */
     readonly program?: ProgramResources;
+    /** @default - the stack file declares the site */
+    readonly record?: ProgramRecord;
+    /** No verb opens such a site. @default false */
+    readonly isEnsembleOnly?: boolean;
     /** Called if the plan needs ports first. Their project is a child of the owner, so the owner cannot wait for the plan. */
     readonly releaseOwner?: () => void;
     /** Each of these registers the resources of a part. `options` are for a new component. */
@@ -160,6 +165,7 @@ export class Site {
             certificates?.values,
             findLeavingServers(plan, recorded),
             options,
+            (secrets) => createRecord(site, work, layout.record, secrets, certificates?.trusted),
             site.choices,
             Promise.resolve(this.gate).then(() =>
                 settleFormerServices(plan, readRecorded(findScope(layout.owner)), layout.owner),

@@ -1,7 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { SiteDeclaration } from "../../schema/declaration";
 import { type PartArgs, SitePart } from "../site/part";
-import { recordSite } from "../site/programSite";
 
 /** The fields of the section [`zookeeper`](../../docs/reference.md#zookeeper). */
 export interface ZooKeeperSettings extends PartArgs<SiteDeclaration["zookeeper"]> {
@@ -22,7 +21,6 @@ export class ZooKeeperEnsemble extends SitePart {
                 place: (hosts) => ({
                     members: { ...Object.fromEntries(hosts.map((host, index) => [host, index + 1])), ...serverIds },
                 }),
-                record: (site, { hasMasters }) => (hasMasters ? recordSite(site) : {}),
             },
             name,
             args,

@@ -23,4 +23,5 @@ new MarathonApp("web", {
     },
 });
 
+export const { cluster, endpoints, operator, authorities, frameworks, workloads } = site.outputs;
 export const marathonUrls = marathon.server.urls;

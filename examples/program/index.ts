@@ -11,4 +11,4 @@ new local.Command("masters", {
     stdin: site.masters.endpoints.map(({ address, port }) => `https://${address}:${port}\n`).join(""),
 });
 
-export const endpoints = site.endpoints;
+export const { cluster, endpoints, operator, authorities, frameworks, workloads } = site.outputs;

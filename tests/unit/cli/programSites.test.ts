@@ -39,6 +39,26 @@ test("a restore sees only the services, apps and machines of its own site", () =
     expect(listMachineTargets({ name: "a", resources }).map(nameOf)).toEqual(["a:**", "a:**", "vm-a", "net-a"]);
 });
 
+describe("a site's record", () => {
+    const operator = { "principal-operator": "old" };
+    const stack = record("pulumi:pulumi:Stack", "s", { outputs: { operator: { secret: "old" }, authorities: "PEM" } });
+    const current = (name: string) =>
+        record(SECRETS_TYPE, name, { outputs: { siteRecord: { secrets: { token: "new" }, authorities: "" } } });
+
+    test("is made from the outputs of a stack file that version 1.4 has deployed", () => {
+        expect(listSiteRecords([stack])).toEqual([{ secrets: operator, authorities: "PEM" }]);
+    });
+
+    test("takes the place of an older one, for each site", () => {
+        const records = listSiteRecords([stack, ...resources, current("secrets"), current("a:secrets")]);
+        expect(records.map(({ name, secrets }) => [name, secrets])).toEqual([
+            [undefined, { token: "new" }],
+            ["a", { token: "new" }],
+            ["ab", {}],
+        ]);
+    });
+});
+
 test("a site that version 1.0 has recorded is named after its component", () => {
     expect(listSiteRecords(resources).map(({ name }) => name)).toEqual(["a", "ab"]);
 });
