@@ -8,7 +8,8 @@ import { UnreachableError, UserError } from "../../common/errors";
 import type { Properties } from "../wire";
 import type { Connections, ServerName } from "./connections";
 import type { PluginFunction, ResourceType } from "./resource";
-import { isKnownAccess, listAddresses, pickAccess, shareAddress, withAccess } from "./serverAccess";
+import { listAddresses } from "./sameWork";
+import { isKnownAccess, pickAccess, shareAddress, withAccess } from "./serverAccess";
 import { holds } from "./serverMoves";
 
 export interface NoteServerArgs {

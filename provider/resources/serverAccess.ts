@@ -1,8 +1,9 @@
 /** The inputs with which an app, a job or a setting of the masters reaches its server: address, login, authorities and route. */
-import { asObject, asString, formatValue, objectsIn, omitKeys, UNKNOWN } from "../../common/json";
+import { omitKeys, UNKNOWN } from "../../common/json";
 import type { Properties } from "../wire";
 import type { ServerName } from "./connections";
 import { MASTERS_PROPERTIES } from "./mesosOperator";
+import { listAddresses } from "./sameWork";
 
 const listKeys = (server: ServerName): readonly string[] => (server === "masters" ? MASTERS_PROPERTIES : ["server"]);
 
@@ -14,14 +15,6 @@ export const withAccess = (server: ServerName, inputs: Properties, other: Proper
     ...omitKeys(inputs, ...listKeys(server)),
     ...pickAccess(server, other),
 });
-
-/** URLs, or `ADDRESS:PORT` of masters. None if the plugin's configuration has them. */
-export function listAddresses({ server, masters }: Properties): string[] {
-    const { urls } = asObject(server);
-    return Array.isArray(urls)
-        ? urls.map(asString)
-        : objectsIn(masters).map(({ address, port }) => `${asString(address)}:${formatValue(port)}`);
-}
 
 /** HTTPS has a port of its own, so a server that turns it on keeps only its host. */
 function isSameAddress(one: string, other: string): boolean {

@@ -4,7 +4,8 @@ import type { Properties } from "../wire";
 import type { Connections, ServerName } from "./connections";
 import { requireEmptyVolumesAllowed } from "./marathonVolumes";
 import type { Context, ResourceType } from "./resource";
-import { isKnownAccess, listAddresses, shareAddress, withAccess } from "./serverAccess";
+import { listAddresses } from "./sameWork";
+import { isKnownAccess, shareAddress, withAccess } from "./serverAccess";
 
 /** @returns the inputs that describe the resource on the server that `inputs` name; undefined if that has none */
 async function readQuietly(

@@ -1,6 +1,4 @@
 /** The resource types of what runs above the hosts, by the name that programs use. */
-import { stableText } from "../../clients/definitions/compare";
-import type { Properties } from "../wire";
 import type { Connections, ServerName } from "./connections";
 import { marathonDefinitionType } from "./marathonDefinition";
 import { marathonGroupType } from "./marathonGroup";
@@ -12,7 +10,7 @@ import { mesosReservationType } from "./mesosReservation";
 import { metronomeJobType, metronomeScheduleType } from "./metronome";
 import { PresentServers, withPresentServer } from "./presentServers";
 import type { ResourceType } from "./resource";
-import { listAddresses } from "./serverAccess";
+import { identifyWork } from "./sameWork";
 import { withServerMoves } from "./serverMoves";
 
 /**
@@ -31,16 +29,7 @@ function withConfiguredServer(connections: Connections, server: ServerName, type
     };
 }
 
-/** One key for each server, because those may change between two runs. Reservations of a role differ in their labels. */
-function identify(id: string, properties: Properties): string[] {
-    const addresses = listAddresses(properties);
-    return (addresses.length > 0 ? addresses : [""]).map((one) => stableText([id, properties["labels"] ?? {}, one]));
-}
-
-/**
- * After `--replace` or under another name, a new resource takes over what the server has. The engine then deletes the old one, which is
- * the same thing, in this run or in a later one.
- */
+/** Skips the deletion of what another resource declares. */
 function keepDeclared(present: PresentServers, server: ServerName, type: ResourceType): ResourceType {
     /** By URN, from its check on. The engine checks a resource without its past before it replaces it, and none in a `destroy`. */
     const declared = new Map<string, readonly string[]>();
@@ -54,17 +43,17 @@ function keepDeclared(present: PresentServers, server: ServerName, type: Resourc
         diff(before, after, context) {
             const result = type.diff(before, after, context);
             if (declared.has(context.urn) && !result.replaces?.length)
-                declared.set(context.urn, identify(context.id ?? "", after));
+                declared.set(context.urn, identifyWork(context.id ?? "", after));
             return result;
         },
         async create(properties, isPreview, context) {
             const state = await type.create(properties, isPreview, context);
-            declared.set(context.urn, identify(state.id, properties));
+            declared.set(context.urn, identifyWork(state.id, properties));
             return state;
         },
         async delete(id, properties, outputs, context) {
             const keys = [properties, ...present.listAlternatives(server, context.urn, properties)].flatMap((one) =>
-                identify(id, one),
+                identifyWork(id, one),
             );
             const isDeclared = [...declared.values()].some((own) => own.some((key) => keys.includes(key)));
             if (!isDeclared) await type.delete(id, properties, outputs, context);
