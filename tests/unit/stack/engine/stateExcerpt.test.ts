@@ -32,7 +32,9 @@ test("an excerpt lacks only agents that add nothing, and follows the state", () 
     ];
     const app = { urn: "app", dependencies: ["a3"], propertyDependencies: { server: ["m1", "a3"] } };
     writeState(format([...kept, service("a3", "mesosAgent", "pool/a"), app]));
-    expect(readFileSync(locateExcerpt(), "utf8")).toBe(format([...kept, { urn: "app", propertyDependencies: { server: ["m1"] } }]));
+    expect(readFileSync(locateExcerpt(), "utf8")).toBe(
+        format([...kept, { urn: "app", propertyDependencies: { server: ["m1"] } }]),
+    );
     const { ino, mode } = statSync(locateExcerpt());
     expect([statSync(locateExcerpt()).ino, mode & 0o077]).toEqual([ino, 0]);
     writeState(format([]));
