@@ -17,7 +17,7 @@ import type { SiteConfig } from "../../site/schema";
 import { hasPlaceholder } from "../../site/unknownValues";
 import { listSchedulerPlans } from "../../site/workloads/workload";
 import { completeConnections } from "../../stack/connections";
-import type { ValidSite } from "../../stack/location";
+import { findProgramWork, requirePlan, type ValidSite } from "../../stack/location";
 import type { StateResource } from "../../stack/pulumiStack";
 import type { SiteStack } from "../../stack/siteStack";
 import type { HostPart, Requirements } from "./manifest";
@@ -93,11 +93,19 @@ export function requirementsFor({ site, plan }: RescueSite, acceptOld: boolean):
     };
 }
 
+/** A stack file does not tell what the apps of its program keep on agents. */
+function addProgramData(valid: RescueSite, own: readonly RecordedResource[]): SiteConfig {
+    const program = valid.recorded === undefined ? findProgramWork(valid, own) : [];
+    if (program.length === 0) return valid.site;
+    return { ...valid.site, appData: requirePlan(valid, { program }).site.appData };
+}
+
 /** Elastic pools keep the hosts that they have in the plan. */
 function place(valid: RescueSite, own: readonly RecordedResource[]): RescueSite {
-    const withPorts = choosePorts(valid.site, new Choices(own), own);
+    const withPorts = choosePorts(addProgramData(valid, own), new Choices(own), own);
     if (valid.plan.openstack === undefined) {
-        if (isDeepStrictEqual(withPorts.chosenPorts, valid.site.chosenPorts)) return valid;
+        const isSame = (field: keyof SiteConfig): boolean => isDeepStrictEqual(withPorts[field], valid.site[field]);
+        if (isSame("chosenPorts") && isSame("appData")) return valid;
         const plan = makePlan(withPorts, expandHosts(withPorts).hosts, valid.plan.warnings);
         return addMembers({ ...valid, site: withPorts, plan });
     }
