@@ -25,8 +25,8 @@ export interface ProcessResult {
 }
 
 /** The last line of a failed program's error messages, or its exit status if there are none. */
-export const failureReason = ({ code, stderr }: ProcessResult): string =>
-    stderr.trim().split("\n").at(-1) || `exit status ${code}`;
+export const failureReason = ({ code, stderr }: { readonly code: number | null; readonly stderr: string }): string =>
+    stderr.trim().split("\n").at(-1) || `exit status ${code ?? "unknown"}`;
 
 /** @throws {UserError} when the program cannot be started, or does not end in time */
 export function runProcess(program: string, args: readonly string[], options: ProcessOptions): Promise<ProcessResult> {

@@ -2,7 +2,7 @@
 import { HttpOpenStack, type OpenStack } from "../clients/openstack/client";
 import type { CloudRef } from "../clients/openstack/credentials";
 import { sessionSsh } from "../clients/ssh/pythonSession";
-import { endSshCommands } from "../clients/ssh/ssh";
+import { endSshCommands } from "../clients/ssh/command";
 import { zookeeperClient } from "../clients/zookeeper/client";
 import { rootClient } from "../clients/zookeeper/root";
 import { checkCloud, serverFault } from "./functions/checkCloud";

@@ -1,6 +1,8 @@
 /** `pulumi-mesos exec`: a shell or a command in a task's container. */
 import { isatty } from "node:tty";
-import { commandArguments } from "../../clients/ssh/ssh";
+import { WITHOUT_TERMINAL } from "../../clients/ssh/arguments";
+import { formatForLogin, markCommand } from "../../clients/ssh/command";
+import { asRoot, loginArguments } from "../../clients/ssh/ssh";
 import { UsageError, UserError } from "../../common/errors";
 import { connectServers, findHost, openSite } from "../../operations/observe/connect";
 import { describeTask } from "../../operations/observe/logs/taskLogs";
@@ -54,8 +56,14 @@ export async function execInTask(name: string, command: readonly string[], optio
         process.stderr.write(`entering ${task.owner.name}: ${describeTask(task)}\n`);
     const hasTerminal = tty ?? (!json && isatty(0) && isatty(1));
     const line = formatHostCommand(task, pool, command.length === 0 ? ["sh"] : command, hasTerminal);
-    const login = await commandArguments(target.host, target.connection, line, "login");
-    const outcome = await runSession(target, [hasTerminal ? "-tt" : "-T", "-o", "LogLevel=ERROR", ...login], json);
+    const login = await loginArguments(target.host, target.connection, "login");
+    const args = [hasTerminal ? "-tt" : "-T", "-o", "LogLevel=ERROR", ...WITHOUT_TERMINAL, ...login];
+    // A shell that waited for the command would be ended by its Ctrl-C.
+    const remote = `exec ${asRoot(target.connection, line)}`;
+    const outcome = await runSession(target, [...args, hasTerminal ? formatForLogin(remote) : markCommand(remote)], {
+        collectsOutput: json,
+        isMarked: !hasTerminal,
+    });
     if (json)
         process.stdout.write(
             `${JSON.stringify({ version: 1, task: task.id, host: task.host, ...outcome }, undefined, 2)}\n`,

@@ -1,5 +1,5 @@
 /** The inventory and the playbook of an export. */
-import { loginUser, sshOptions } from "../../clients/ssh/arguments";
+import { loginUser, sshOptions, WITHOUT_TERMINAL } from "../../clients/ssh/arguments";
 import { type Connection, sshAddressOf } from "../../clients/ssh/connection";
 import { quoteForShell } from "../../common/formats/shell";
 import { groupBy } from "../../common/groupBy";
@@ -25,7 +25,7 @@ function connectionVariables(connection: Connection): object {
         ansible_port: connection.port ?? 22,
         ansible_user: user,
         ansible_become: user !== "root",
-        ansible_ssh_common_args: sshOptions(connection).map(quoteForShell).join(" "),
+        ansible_ssh_common_args: [...WITHOUT_TERMINAL, ...sshOptions(connection)].map(quoteForShell).join(" "),
     };
 }
 

@@ -31,9 +31,12 @@ export async function logIn(
         return 0;
     }
     const login = await loginArguments(host, connection, "login");
+    // The user's configuration holds, unless it conflicts with this command line.
+    const settings = [...(tty ? ["-tt"] : []), ...(json ? ["-T"] : [])];
     // Without `--`, ssh would read a command that starts with a dash as its own options.
-    const args = [...(tty ? ["-tt"] : []), ...login, ...(command.length === 0 ? [] : ["--", ...command])];
-    const outcome = await runSession(target, args, json === true);
+    const remote = command.length === 0 ? [] : ["-o", "RemoteCommand=none", "--", ...command];
+    const args = [...settings, ...login, ...remote];
+    const outcome = await runSession(target, args, { collectsOutput: json === true });
     if (json) printJson({ version: 1, host, ...outcome });
     return outcome.exitStatus;
 }

@@ -11,6 +11,7 @@ export interface BackupStore {
      * @throws {UserError} when no backup could be stored
      */
     checkWritable(isDryRun: boolean): Promise<void>;
+    /** Leaves nothing behind if it fails, and first removes what backups of the same cluster left when they were killed. */
     publishFolder(folder: string, files: Readonly<Record<string, Buffer>>): Promise<void>;
     removeFolder(folder: string): Promise<void>;
 }

@@ -4,8 +4,12 @@ import { quoteForShell } from "../../common/formats/shell";
 import { failureReason, runProcess } from "../../common/process";
 import type { Connection } from "../ssh/connection";
 import type { BackupStore } from "./backupStore";
-import { parseSshLocation, storeKindOf } from "./location";
-import { findSshLogin } from "./sshLogin";
+import { parseSshLocation, seriesOf, storeKindOf } from "./location";
+import { findSshLogin, runOnStore } from "./sshLogin";
+
+/** No backup that is still being written leaves its folder unchanged for so long. */
+const ABANDONED_MIN = 60;
+const TIME_PATTERN = "????????T??????Z";
 
 export class FolderStore implements BackupStore {
     private readonly folder: string;
@@ -28,10 +32,10 @@ export class FolderStore implements BackupStore {
 
     private async runCommand(command: string, input?: Buffer): Promise<Buffer> {
         if (this.isRemote) this.login ??= await findSshLogin(this.location, this.connections, this.timeoutSec);
-        const options = { title: this.location, timeoutSec: this.timeoutSec, input };
-        const result = await (this.login === undefined
-            ? runProcess("sh", ["-c", command], options)
-            : runProcess("ssh", [...this.login, command], options));
+        const { location, login, timeoutSec } = this;
+        const result = await (login === undefined
+            ? runProcess("sh", ["-c", command], { title: location, timeoutSec, input })
+            : runOnStore(location, login, command, timeoutSec, input));
         if (result.code === 0) return result.stdout;
         throw new UserError(`${this.location}: ${failureReason(result)}`);
     }
@@ -56,18 +60,33 @@ export class FolderStore implements BackupStore {
         const script = isDryRun
             ? `${findExisting}; test -d "$d" && test -w "$d" || { echo "$d is not a writable folder" >&2; exit 1; }`
             : `umask 077 && mkdir -p ${folder} || exit; echo >${probe}; code=$?; rm -f ${probe}; exit $code`;
-        // The login shell of the other machine may have another syntax.
-        await this.runCommand(`sh -c ${quoteForShell(script)}`);
+        await this.runCommand(script);
         await this.listFolders();
     }
 
     public async publishFolder(folder: string, files: Readonly<Record<string, Buffer>>): Promise<void> {
         const unfinished = `.${folder}.new`;
-        const path = this.quotePath(unfinished);
-        await this.runCommand(`umask 077 && rm -rf ${path} && mkdir -p ${path}`);
-        for (const [name, content] of Object.entries(files))
-            await this.runCommand(`umask 077 && cat >${this.quotePath(unfinished, name)}`, content);
-        await this.runCommand(`sync; mv ${path} ${this.quotePath(folder)}`);
+        const [path, target, series] = [this.quotePath(unfinished), this.quotePath(folder), seriesOf(folder)];
+        const abandoned = `${this.quotePath(`.${series ?? ""}`)}${TIME_PATTERN}*.new`;
+        const sweep =
+            series === undefined
+                ? ""
+                : `find ${abandoned} -prune -mmin +${ABANDONED_MIN} -exec rm -rf {} + 2>/dev/null; `;
+        // Each step cleans up by itself: this process, or the connection, may be gone by then.
+        const runStep = (command: string, input?: Buffer): Promise<Buffer> =>
+            this.runCommand(`trap : INT TERM PIPE; umask 077; ${command} || { rm -rf ${path}; exit 1; }`, input);
+        try {
+            await runStep(`${sweep}rm -rf ${path} && mkdir -p ${path}`);
+            for (const [name, content] of Object.entries(files)) {
+                const file = this.quotePath(unfinished, name);
+                await runStep(`cat >${file} && test $(wc -c <${file}) -eq ${content.length}`, content);
+            }
+            const isNew = `{ test ! -e ${target} || ! echo ${quoteForShell(`${folder} exists already`)} >&2; }`;
+            await runStep(`sync; ${isNew} && mv ${path} ${target} && sync`);
+        } catch (error) {
+            await this.removeFolder(unfinished).catch(() => undefined);
+            throw error;
+        }
     }
 
     public async removeFolder(folder: string): Promise<void> {

@@ -5,6 +5,9 @@ import type { Connection } from "../ssh/connection";
 /** The file that describes a backup. Without it, a backup is not complete. */
 export const manifestName = "manifest.json";
 
+/** The start that a backup's name shares with the others of its cluster; undefined for other folders. */
+export const seriesOf = (folder: string): string | undefined => /^(.+-)\d{8}T\d{6}Z/.exec(folder)?.[1];
+
 /** @param location "ssh://[user@]host/folder", "s3://bucket/folder" or a path */
 export function storeKindOf(location: string): "ssh" | "s3" | "folder" {
     if (location.startsWith("ssh://")) return "ssh";

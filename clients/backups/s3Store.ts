@@ -11,9 +11,11 @@ import {
 } from "@aws-sdk/client-s3";
 import { UserError } from "../../common/errors";
 import type { BackupStore } from "./backupStore";
-import { manifestName } from "./location";
+import { manifestName, seriesOf } from "./location";
 
 const CONNECT_MS = 10_000;
+/** Since the time in its name. No backup is still being written by then. */
+const ABANDONED_MS = 24 * 3600 * 1000;
 const PROBE_KEY = ".write-test";
 
 export interface S3Access {
@@ -109,8 +111,31 @@ export class S3Store implements BackupStore {
 
     public async publishFolder(folder: string, files: Readonly<Record<string, Buffer>>): Promise<void> {
         const { [manifestName]: manifest, ...parts } = files;
-        for (const [name, content] of Object.entries(parts)) await this.putObject(`${folder}/${name}`, content);
-        if (manifest !== undefined) await this.putObject(`${folder}/${manifestName}`, manifest);
+        // A bucket that forbids deletions can still take the backup.
+        await this.removeAbandoned(seriesOf(folder)).catch(() => undefined);
+        try {
+            for (const [name, content] of Object.entries(parts)) await this.putObject(`${folder}/${name}`, content);
+            if (manifest !== undefined) await this.putObject(`${folder}/${manifestName}`, manifest);
+        } catch (error) {
+            await this.removeFolder(folder).catch(() => undefined);
+            throw error;
+        }
+    }
+
+    private async removeAbandoned(series: string | undefined): Promise<void> {
+        if (series === undefined) return;
+        const keys = new Set(await this.listKeys(series));
+        const limit = series + new Date(Date.now() - ABANDONED_MS).toISOString().replace(/[-:]/g, "");
+        const isAbandoned = (key: string): boolean => {
+            const [folder = ""] = key.split("/");
+            return (
+                seriesOf(folder) === series &&
+                folder < limit &&
+                key !== folder &&
+                !keys.has(`${folder}/${manifestName}`)
+            );
+        };
+        await this.deleteObjects([...keys].filter(isAbandoned));
     }
 
     /**

@@ -1,14 +1,12 @@
 /** Finds the settings with which ssh can log in to the machine of a store: the site's, or the administrator's own. */
 import { firstLine, UserError } from "../../common/errors";
-import { failureReason, runProcess } from "../../common/process";
-import { CONNECT_TIMEOUT_SEC } from "../ssh/arguments";
+import { failureReason } from "../../common/process";
+import { UNATTENDED_OPTIONS } from "../ssh/arguments";
 import { BastionError } from "../ssh/bastion";
+import { RemoteCommand, SSH_FAILED, type SshResult } from "../ssh/command";
 import { type Connection, sshAddressOf, type SshFailure } from "../ssh/connection";
 import { diagnoseFailure, loginOptions } from "../ssh/login";
 import { parseSshLocation } from "./location";
-
-/** The exit status of ssh when it has failed itself. */
-const SSH_FAILED = 255;
 
 type Login = { readonly args: readonly string[] } | SshFailure;
 
@@ -31,14 +29,30 @@ function listLogins(location: string, connections: readonly Connection[]): (Conn
 
 async function listArguments(location: string, connection: Connection | undefined): Promise<string[]> {
     if (connection !== undefined) return [...(await loginOptions(connection)), ...targetArguments(connection)];
-    const options = ["-o", "BatchMode=yes", "-o", `ConnectTimeout=${CONNECT_TIMEOUT_SEC}`];
-    return [...options, ...targetArguments(parseSshLocation(location))];
+    return [...UNATTENDED_OPTIONS, ...targetArguments(parseSshLocation(location))];
+}
+
+/**
+ * @param login as {@link findSshLogin} returns it
+ * @throws {UserError} when ssh cannot be started, or does not end in time
+ */
+export async function runOnStore(
+    location: string,
+    login: readonly string[],
+    command: string,
+    timeoutSec: number,
+    input?: Buffer,
+): Promise<SshResult> {
+    const result = await new RemoteCommand(login, command).finish(input ?? "", timeoutSec);
+    if (result.startError !== undefined) throw new UserError(result.stderr);
+    if (result.isOverdue) throw new UserError(`${location}: not finished within ${timeoutSec} s`);
+    return result;
 }
 
 async function tryLogin(location: string, connection: Connection | undefined, timeoutSec: number): Promise<Login> {
     try {
         const args = await listArguments(location, connection);
-        const result = await runProcess("ssh", [...args, "true"], { timeoutSec });
+        const result = await runOnStore(location, args, "true", timeoutSec);
         if (result.code !== SSH_FAILED) return { args };
         return connection === undefined
             ? { reason: failureReason(result) }

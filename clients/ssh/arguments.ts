@@ -21,8 +21,22 @@ const TIME_LIMITS = asOptions([
     "ServerAliveCountMax=3",
 ]);
 
-/** Never prompts, and gives up on silent hosts. Everything else is left to the user's configuration. */
-export const UNATTENDED_OPTIONS: readonly string[] = [...asOptions(["BatchMode=yes"]), ...TIME_LIMITS];
+/** Overrides what a user's configuration may have for work at a terminal. ssh uses the first value of each option. */
+export const WITHOUT_TERMINAL: readonly string[] = asOptions([
+    "RequestTTY=no",
+    "RemoteCommand=none",
+    "PermitLocalCommand=no",
+    "ForwardX11=no",
+    // Only one login at a time can have a forwarded port.
+    "ClearAllForwardings=yes",
+    // A login that others share cannot end before they do. One that the user has opened is still used.
+    "ControlMaster=no",
+    // Failures are recognized by their last messages.
+    "LogLevel=INFO",
+]);
+
+/** Never prompts, and gives up on silent hosts. Keys, host keys and routes are left to the user's configuration. */
+export const UNATTENDED_OPTIONS: readonly string[] = [...WITHOUT_TERMINAL, "-o", "BatchMode=yes", ...TIME_LIMITS];
 
 /** Host keys are always checked, too. */
 const STRICT_OPTIONS: readonly string[] = [
@@ -131,10 +145,10 @@ export function declaredBastion({ jump, proxyJump, privateKeyFile, knownHostsFil
     if (JSON.stringify([jump, proxyJump]).includes(UNKNOWN)) return { name: "of the site", args: [] };
     if (jump !== undefined) {
         const hostKeys = replacedKeys.get(jump.host) ?? jump.hostKeys;
-        return { name: jump.host, args: sshArguments({ ...jump, hostKeys }) };
+        return { name: jump.host, args: [...WITHOUT_TERMINAL, ...sshArguments({ ...jump, hostKeys })] };
     }
     if (proxyJump === undefined) return undefined;
-    const args = [...STRICT_OPTIONS];
+    const args = [...WITHOUT_TERMINAL, ...STRICT_OPTIONS];
     // The user's own files may know the bastion too.
     if (knownHostsFile !== undefined)
         args.push("-o", `UserKnownHostsFile=${formatFile(knownHostsFile)} ~/.ssh/known_hosts ~/.ssh/known_hosts2`);

@@ -69,10 +69,8 @@ function runControl(args: readonly string[]): Promise<string | undefined> {
     });
 }
 
-const viaSocket = ({ args }: Bastion, socket: string): string[] => ["-o", `ControlPath=${formatFile(socket)}`, ...args];
-
 /** Without the socket, ssh logs in by itself: a login that has just ended costs time, but nothing fails. */
-const asClient = (args: readonly string[]): string[] => ["-o", "ControlMaster=no", ...args];
+const viaSocket = ({ args }: Bastion, socket: string): string[] => ["-o", `ControlPath=${formatFile(socket)}`, ...args];
 
 /** For a login in the background, ssh discards the messages of earlier hops. This login cannot succeed, but shows them. */
 async function explainEarlierHop({ args }: Bastion): Promise<string> {
@@ -88,13 +86,13 @@ async function logIn(bastion: Bastion, socket: string): Promise<readonly string[
     // Where a login needs a second factor, the user's own ControlMaster is the only way in.
     if ((await runControl(["-O", "check", ...bastion.args])) === undefined) {
         borrowedUntil.set(socket, Date.now() + IDLE_SEC * 1000);
-        return asClient(bastion.args);
+        return bastion.args;
     }
-    const options = ["ControlMaster=yes", `ControlPersist=${IDLE_SEC}`, "ClearAllForwardings=yes"];
+    const options = ["ControlMaster=yes", `ControlPersist=${IDLE_SEC}`];
     const args = viaSocket(bastion, socket);
     for (let attempt = 1; ; attempt++) {
         const failure = await runControl(["-f", "-N", ...asOptions(options), ...args]);
-        if (failure === undefined) return asClient(args);
+        if (failure === undefined) return args;
         if (failure === NO_MESSAGE) throw new BastionError(bastion, await explainEarlierHop(bastion));
         if (attempt === MAX_ATTEMPTS || !DROPPED.test(failure)) throw new BastionError(bastion, failure);
         await sleep(Math.random() * attempt * PAUSE_MS);
@@ -112,8 +110,8 @@ export async function shareLogin(bastion: Bastion): Promise<readonly string[]> {
     const socket = socketOf(bastion);
     let login = starting.get(socket);
     if (login !== undefined) return login;
-    if (existsSync(socket)) return asClient(viaSocket(bastion, socket));
-    if (Date.now() < (borrowedUntil.get(socket) ?? 0)) return asClient(bastion.args);
+    if (existsSync(socket)) return viaSocket(bastion, socket);
+    if (Date.now() < (borrowedUntil.get(socket) ?? 0)) return bastion.args;
     login = logIn(bastion, socket).finally(() => starting.delete(socket));
     starting.set(socket, login);
     return login;

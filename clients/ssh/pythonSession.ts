@@ -1,22 +1,12 @@
 /** Python programs on a host share one login and one interpreter: starting those takes longer than most programs do. */
-import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { readFileSync } from "node:fs";
-import type { Socket } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { endGroup } from "../../common/process";
 import { TEMPLATES_DIR } from "../../common/project";
+import { type Ending, RemoteCommand, type SshResult } from "./command";
 import type { Connection } from "./connection";
 import { pythonCommand, RUN_FIRST_LINE } from "./python";
-import {
-    commandArguments,
-    explainResult,
-    openSsh,
-    type PythonProgram,
-    type Ssh,
-    type SshResult,
-    startSsh,
-} from "./ssh";
+import { asRoot, explainResult, loginArguments, openSsh, type PythonProgram, type Ssh } from "./ssh";
 
 /** host_session.py prints these around the output of each program. */
 const BEGIN = "\npulumi-mesos: begin\n";
@@ -36,59 +26,53 @@ interface SessionResult extends SshResult {
 
 /** One ssh process, which runs one program at a time. A program that fails ends it. */
 class Session {
-    private readonly child: ChildProcessWithoutNullStreams;
+    private readonly command: RemoteCommand;
     private readonly loaded = new Set<string>();
     private stdout = "";
-    private stderr = "";
-    private exitCode: number | null | undefined;
-    private startError: Error | undefined;
+    private ending: Ending | undefined;
     private onChange = (): void => undefined;
 
-    public constructor(args: readonly string[]) {
-        this.child = startSsh(args);
-        this.child.stdout.setEncoding("utf8").on("data", (text: string) => {
+    public constructor(login: readonly string[], connection: Connection) {
+        this.command = new RemoteCommand(login, asRoot(connection, `${pythonCommand} ${RUN_FIRST_LINE}`));
+        this.command.stdout.setEncoding("utf8").on("data", (text: string) => {
             this.stdout += text;
             this.onChange();
         });
-        this.child.stderr.setEncoding("utf8").on("data", (text: string) => (this.stderr += text));
-        this.child.on("error", (error) => (this.startError = error));
-        this.child.on("close", (code) => {
-            this.exitCode = code;
+        void this.command.ended.then((ending) => {
+            this.ending = ending;
             this.onChange();
         });
         // Only a running program keeps this process alive, through its timer. The session ends with its input.
-        this.child.unref();
-        for (const pipe of this.child.stdio) (pipe as Socket | null)?.unref();
+        this.command.unref();
         this.send(readFileSync(join(TEMPLATES_DIR, "library", "host_session.py"), "utf8"));
     }
 
     public get isOpen(): boolean {
-        return this.exitCode === undefined;
+        return this.ending === undefined;
     }
 
     public run({ modules, code, timeoutSec }: PythonProgram): Promise<SessionResult> {
         this.stdout = "";
-        this.stderr = "";
+        this.command.clearErrors();
         this.send({ modules: modules.filter((module) => !this.loaded.has(module)), code });
         for (const module of modules) this.loaded.add(module);
         return new Promise((resolve) => {
             let isOverdue = false;
             const timer = setTimeout(() => {
                 isOverdue = true;
-                endGroup(this.child.pid);
+                this.command.kill();
             }, timeoutSec * 1000);
             this.onChange = (): void => {
                 const isDone = this.stdout.endsWith(END);
                 if (!isDone && this.isOpen) return;
                 clearTimeout(timer);
-                // The login shell may print something first.
                 const begin = this.stdout.indexOf(BEGIN);
                 resolve({
+                    stderr: "",
+                    ...this.ending,
                     // Without its last line, the output is incomplete whatever the exit status says.
-                    code: isDone ? 0 : this.exitCode || null,
-                    stdout: isDone ? this.stdout.slice(begin + BEGIN.length, -END.length) : "",
-                    stderr: this.stderr,
-                    startError: this.startError,
+                    code: isDone ? 0 : this.ending?.code || null,
+                    stdout: Buffer.from(isDone ? this.stdout.slice(begin + BEGIN.length, -END.length) : ""),
                     isOverdue,
                     hasBegun: begin >= 0,
                 });
@@ -98,11 +82,11 @@ class Session {
 
     /** Python ends with its input, and ssh with Python. */
     public close(): void {
-        this.child.stdin.end();
+        this.command.stdin.end();
     }
 
     private send(value: unknown): void {
-        this.child.stdin.write(`${JSON.stringify(value)}\n`);
+        this.command.stdin.write(`${JSON.stringify(value)}\n`);
     }
 }
 
@@ -128,14 +112,14 @@ function takeIdle(key: string): Session | undefined {
 
 /** @throws {HostError} when the host's bastion cannot be used */
 export async function runInSession(host: string, connection: Connection, program: PythonProgram): Promise<SshResult> {
-    const args = await commandArguments(host, connection, `${pythonCommand} ${RUN_FIRST_LINE}`, program.step);
+    const args = await loginArguments(host, connection, program.step);
     // The arguments name the accepted host keys, so a machine that has been replaced gets a new session.
     const key = JSON.stringify(args);
     let session = takeIdle(key);
     let result = await session?.run(program);
     // A session that has waited may have been cut off unnoticed, for example by a reboot.
     if (session === undefined || result === undefined || !(result.hasBegun || result.isOverdue)) {
-        session = new Session(args);
+        session = new Session(args, connection);
         result = await session.run(program);
     }
     if (result.code === 0) keepIdle(session, key);
@@ -149,7 +133,7 @@ async function runPython(host: string, connection: Connection, program: PythonPr
     const run = async (): Promise<string> => {
         const result = await runInSession(host, connection, program);
         if (result.code !== 0) throw await explainResult(host, connection, result, program);
-        return result.stdout;
+        return result.stdout.toString();
     };
     if (program.isBrief !== true) return run();
     const result = Promise.race([lastBrief.get(host), sleep(MAX_TURN_MS, undefined, { ref: false })]).then(run);

@@ -1,13 +1,12 @@
 /** Commands on hosts, through OpenSSH's client. */
-import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { createReadStream, existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { HostError, HostUnreachableError } from "../../common/errors";
-import { endGroup } from "../../common/process";
+import { firstLine, HostError, HostUnreachableError } from "../../common/errors";
 import { resolveLocalPath } from "../localPath";
 import { asOptions, CONNECT_TIMEOUT_SEC, formatFile, loginUser, sshArguments } from "./arguments";
 import { BastionError } from "./bastion";
+import { type Ending, RemoteCommand, SSH_FAILED } from "./command";
 import type { Connection } from "./connection";
 import { isHostUnreachable } from "./failure";
 import { fingerprintOf } from "./knownHosts";
@@ -54,22 +53,6 @@ export interface PythonProgram extends Pick<RunOptions, "step" | "timeoutSec"> {
     readonly isBrief?: boolean;
 }
 
-export interface SshResult {
-    readonly code: number | null;
-    readonly stdout: string;
-    readonly stderr: string;
-    readonly isOverdue: boolean;
-    /** Why ssh could not be started. */
-    readonly startError: Error | undefined;
-}
-
-const running = new Set<ChildProcess>();
-
-/** Ends all connections. They have process groups of their own, so they would outlive this process. */
-export function endSshCommands(): void {
-    for (const { pid } of running) endGroup(pid);
-}
-
 /**
  * All arguments to reach a host.
  *
@@ -83,62 +66,21 @@ export async function loginArguments(host: string, connection: Connection, step:
     }
 }
 
+export const asRoot = (connection: Connection, command: string): string =>
+    loginUser(connection) === "root" ? command : `sudo -n ${command}`;
+
 /**
- * All arguments to run a command as root.
+ * Starts a command as root.
  *
  * @throws {HostError} when the host's bastion cannot be used
  */
-export async function commandArguments(
+export async function startCommand(
     host: string,
     connection: Connection,
     command: string,
     step: string,
-): Promise<string[]> {
-    const asRoot = loginUser(connection) === "root" ? command : `sudo -n ${command}`;
-    return [...(await loginArguments(host, connection, step)), asRoot];
-}
-
-/** Starts ssh in a process group of its own, which {@link endSshCommands} ends. */
-export function startSsh(args: readonly string[]): ChildProcessWithoutNullStreams {
-    const child = spawn("ssh", args, { detached: true, env: process.env });
-    running.add(child);
-    child.on("close", () => running.delete(child));
-    // ssh may end before it has read everything: its exit status reports that.
-    child.stdin.on("error", () => undefined);
-    return child;
-}
-
-/** @throws {HostError} when the file to upload cannot be read */
-function runSsh(host: string, args: readonly string[], options: RunOptions): Promise<SshResult> {
-    const { step, stdin, upload, timeoutSec } = options;
-    return new Promise((resolve, reject) => {
-        const child = startSsh(args);
-        let startError: Error | undefined;
-        let stdout = "";
-        let stderr = "";
-        let isOverdue = false;
-        const timer = setTimeout(() => {
-            isOverdue = true;
-            endGroup(child.pid);
-        }, timeoutSec * 1000);
-        child.stdout.setEncoding("utf8").on("data", (text: string) => (stdout += text));
-        child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
-        child.stdin.write(stdin);
-        const file = upload === undefined ? undefined : createReadStream(resolveLocalPath(upload));
-        if (file === undefined) child.stdin.end();
-        else file.pipe(child.stdin);
-        file?.on("error", ({ message }) => {
-            const fix = "put the file on this machine, or declare a URL as its source";
-            reject(new HostError(host, step, `cannot read the file to upload (${message})`, fix));
-            endGroup(child.pid);
-        });
-        child.on("error", (error) => (startError = error));
-        child.on("close", (code) => {
-            clearTimeout(timer);
-            file?.destroy();
-            resolve({ code, stdout, stderr, isOverdue, startError });
-        });
-    });
+): Promise<RemoteCommand> {
+    return new RemoteCommand(await loginArguments(host, connection, step), asRoot(connection, command));
 }
 
 /** @returns the keys in a known_hosts file, without the names of their hosts */
@@ -165,20 +107,19 @@ const explainStartError = (host: string, step: string, { message }: Error): Host
 export async function explainResult(
     host: string,
     connection: Connection,
-    { code, stderr, isOverdue, startError }: SshResult,
+    { code, stderr, isOverdue, startError }: Ending & { readonly isOverdue?: boolean },
     { step, timeoutSec }: Pick<RunOptions, "step" | "timeoutSec">,
 ): Promise<HostError> {
     if (startError !== undefined) return explainStartError(host, step, startError);
-    if (isOverdue)
+    if (isOverdue === true)
         return new HostUnreachableError(
             host,
             step,
             `no answer within ${timeoutSec} s`,
             "check the host's load and disk",
         );
-    if (code !== 255)
+    if (code !== SSH_FAILED)
         return new HostError(host, step, stderr.trim().slice(-2000) || `exit status ${code ?? "unknown"}`);
-    // ssh itself has failed.
     const failure = await diagnoseFailure(connection, stderr);
     const { reason, fix, hasOtherHostKey, missingIn } = failure;
     if (isHostUnreachable(failure)) return new HostUnreachableError(host, step, reason, fix);
@@ -188,8 +129,9 @@ export async function explainResult(
 
 /** @throws {HostError} with the reason and the fix, when the host does not accept a login */
 export async function checkLogin(host: string, connection: Connection, step: string): Promise<void> {
-    const options = { step, stdin: "", timeoutSec: 3 * CONNECT_TIMEOUT_SEC };
-    const result = await runSsh(host, [...(await loginArguments(host, connection, step)), "true"], options);
+    const options = { step, timeoutSec: 3 * CONNECT_TIMEOUT_SEC };
+    const login = await loginArguments(host, connection, step);
+    const result = await new RemoteCommand(login, "true").finish("", options.timeoutSec);
     if (result.code !== 0) throw await explainResult(host, connection, result, options);
 }
 
@@ -201,34 +143,41 @@ export async function checkLogin(host: string, connection: Connection, step: str
  * @throws {HostError} when the host does not accept a login, or the log does not name the key
  */
 export async function findLoginKey(host: string, connection: Connection, step: string): Promise<string | undefined> {
-    const options = { step, stdin: "", timeoutSec: 3 * CONNECT_TIMEOUT_SEC };
+    const options = { step, timeoutSec: 3 * CONNECT_TIMEOUT_SEC };
     const args = [
         "-vvv",
         ...asOptions(["ControlPath=none", "FingerprintHash=sha256"]),
         ...(await loginArguments(host, connection, step)),
-        "true",
     ];
-    const result = await runSsh(host, args, options);
-    const { code, stderr } = result;
-    if (code !== 0)
-        throw await explainResult(host, connection, { ...result, stderr: stderr.replace(/^debug.*$/gm, "") }, options);
-    if (/(using "|succeeded \()(gssapi|hostbased|none)/.test(stderr) && !stderr.includes("sign_and_send_pubkey"))
+    const command = new RemoteCommand(args, "true");
+    const result = await command.finish("", options.timeoutSec);
+    const stderr = result.stderr.replace(/^debug.*$/gm, "");
+    if (result.code !== 0) throw await explainResult(host, connection, { ...result, stderr }, options);
+    const log = command.loginLog;
+    if (/(using "|succeeded \()(gssapi|hostbased|none)/.test(log) && !log.includes("sign_and_send_pubkey"))
         return undefined;
-    const fingerprint = [...stderr.matchAll(/sign_and_send_pubkey: .*(SHA256:\S+)/g)].at(-1)?.[1];
+    const fingerprint = [...log.matchAll(/sign_and_send_pubkey: .*(SHA256:\S+)/g)].at(-1)?.[1];
     if (fingerprint === undefined) throw new HostError(host, step, "ssh does not report the key with which it logs in");
     return fingerprint;
 }
 
 export const openSsh: Ssh = {
     async runCommand(host, connection, command, options) {
-        const result = await runSsh(host, await commandArguments(host, connection, command, options.step), options);
+        const { step, stdin, upload, timeoutSec } = options;
+        const running = await startCommand(host, connection, command, step);
+        running.stdin.write(stdin);
+        const file = upload === undefined ? "" : createReadStream(resolveLocalPath(upload));
+        const result = await running.finish(file, timeoutSec).catch((error: unknown) => {
+            const fix = "put the file on this machine, or declare a URL as its source";
+            throw new HostError(host, step, `cannot read the file to upload (${firstLine(error)})`, fix);
+        });
         if (result.code !== 0) throw await explainResult(host, connection, result, options);
-        return result.stdout;
+        return result.stdout.toString();
     },
 
     async fetchHostKeys(host, connection) {
         const knownHostsFile = join(privateFolder(), `first-${randomBytes(8).toString("hex")}`);
-        const options = { step: "first contact", stdin: "", timeoutSec: 2 * CONNECT_TIMEOUT_SEC };
+        const options = { step: "first contact", timeoutSec: 2 * CONNECT_TIMEOUT_SEC };
         // ssh uses the first value of each option. These do not apply to a bastion.
         const overrides = asOptions([
             "StrictHostKeyChecking=accept-new",
@@ -236,7 +185,10 @@ export const openSsh: Ssh = {
             "GlobalKnownHostsFile=/dev/null",
         ]);
         const args = await loginArguments(host, { ...connection, hostKeys: undefined }, options.step);
-        const { stderr, startError } = await runSsh(host, [...overrides, ...args, "true"], options);
+        const { stderr, startError } = await new RemoteCommand([...overrides, ...args], "true").finish(
+            "",
+            options.timeoutSec,
+        );
         if (startError !== undefined) throw explainStartError(host, options.step, startError);
         const keys = readKeys(knownHostsFile);
         rmSync(knownHostsFile, { force: true });

@@ -14,3 +14,6 @@ export const quoteForShell = (word: string): string => (isPlain(word) ? word : `
 
 /** For the default in `${NAME:-default}`, where single quotes may be ordinary characters. */
 export const quoteDefault = (word: string): string => (isPlain(word) ? word : `"${escapeInDoubleQuotes(word)}"`);
+
+/** A word without line breaks, as csh and fish read it too. Inside their quotes, `!` and `\` are special. */
+export const quoteForAnyShell = (word: string): string => `'${word.replace(/['!\\]/g, "'\\$&'")}'`;

@@ -130,10 +130,13 @@ export async function storeParts(
     const text = Buffer.from(`${JSON.stringify(manifest, undefined, 2)}\n`);
     await store.publishFolder(folder, { ...files, [manifestName]: text });
     for (const [name, file] of Object.entries(files))
-        if (sha256(await store.readFile(folder, name)) !== sha256(file))
+        if (sha256(await store.readFile(folder, name)) !== sha256(file)) {
+            // It would count as the latest.
+            await store.removeFolder(folder).catch(() => undefined);
             throw new UserError(
                 `${store.location}/${folder}/${name} does not have the content that was written: check the disk`,
             );
+        }
 }
 
 const listHostParts = ({ members }: RescueSite): HostPart[] => hostParts.filter((part) => members[part].length > 0);

@@ -1,14 +1,14 @@
 /** Runs `mesos_rescue.py` on hosts through SSH. The program is sent with each call: nothing needs to be installed there. */
 import { deflateSync } from "node:zlib";
-import { loginUser } from "../../clients/ssh/arguments";
+import { SSH_FAILED, type SshResult } from "../../clients/ssh/command";
 import { diagnoseFailure } from "../../clients/ssh/login";
 import { pythonCommand } from "../../clients/ssh/python";
 import { runInSession } from "../../clients/ssh/pythonSession";
-import { loginArguments } from "../../clients/ssh/ssh";
+import { startCommand } from "../../clients/ssh/ssh";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UserError } from "../../common/errors";
 import { askTwice } from "../../common/lookup";
-import { failureReason, type ProcessResult, runProcess } from "../../common/process";
+import { failureReason } from "../../common/process";
 import copies from "../../programs/backup/mesos_copies.py";
 import holds from "../../programs/backup/mesos_holds.py";
 import mounts from "../../programs/backup/mesos_mounts.py";
@@ -71,9 +71,7 @@ export async function runOnHost(
     const { timeoutSec = QUICK_SEC } = options;
     const code = `import sys\nsys.argv[1:] = ${JSON.stringify([packedModules, verb, argument])}\n${starter}`;
     const result = await runInSession(target.host, target.connection, { modules: [], code, step: verb, timeoutSec });
-    if (result.startError !== undefined) throw new UserError(`cannot start ssh: ${result.startError.message}`);
-    if (result.isOverdue) throw new UserError(`${target.host}: ${verb}: not finished within ${timeoutSec} s`);
-    return readAnswer(target, verb, { ...result, code: result.code ?? 1, stdout: Buffer.from(result.stdout) });
+    return readAnswer(target, verb, result, timeoutSec);
 }
 
 /** Runs Python as root. @param verb names the action in messages */
@@ -81,23 +79,21 @@ export async function runPython(
     { host, connection }: Pick<Member, "host" | "connection">,
     verb: string,
     pythonArguments: string,
-    { input, timeoutSec = QUICK_SEC }: CallOptions,
+    { input = Buffer.alloc(0), timeoutSec = QUICK_SEC }: CallOptions,
 ): Promise<Buffer> {
-    const sudo = loginUser(connection) === "root" ? "" : "sudo -n ";
-    const command = `${sudo}${pythonCommand} ${pythonArguments}`;
-    const args = [...(await loginArguments(host, connection, verb)), command];
-    const result = await runProcess("ssh", args, { title: `${host}: ${verb}`, timeoutSec, input });
-    return readAnswer({ host, connection }, verb, result);
+    const command = await startCommand(host, connection, `${pythonCommand} ${pythonArguments}`, verb);
+    return readAnswer({ host, connection }, verb, await command.finish(input, timeoutSec), timeoutSec);
 }
 
 async function readAnswer(
     { host, connection }: Pick<Member, "host" | "connection">,
     verb: string,
-    result: ProcessResult,
+    result: SshResult,
+    timeoutSec: number,
 ): Promise<Buffer> {
     if (result.code === 0) return result.stdout;
-    // ssh itself has failed.
-    if (result.code === 255) {
+    if (result.isOverdue) throw new UserError(`${host}: ${verb}: not finished within ${timeoutSec} s`);
+    if (result.code === SSH_FAILED) {
         const { reason, fix, isSilent } = await diagnoseFailure(connection, result.stderr);
         const message = `${host}: ${reason}${fix === undefined ? "" : `\n  fix: ${fix}`}`;
         throw isSilent === true ? new HostDownError(message) : new UserError(message);

@@ -9,6 +9,7 @@ Only the leader of a part backs it up, so each part is stored once. A real serve
 and it is read back from the store. Only then are older backups removed. A backup is a folder CLUSTER-TIME-PART with manifest.json and
 PART.age, which `pulumi-mesos restore` can read. Exit status 1: a part was not backed up; standard error has the reason.
 """
+import contextlib
 import hashlib
 import json
 import os
@@ -104,6 +105,16 @@ def remove_expired(settings: Dict[str, Any], part: str, store: Any) -> bool:
     return bool(names)
 
 
+def remove_unfinished(settings: Dict[str, Any], part: str, store: Any) -> None:
+    """What runs have left that were killed, or lost their connection. In S3, these are the folders without a manifest."""
+    pattern = rf"\.?{re.escape(settings['cluster'])}-\d{{8}}T\d{{6}}Z-{part}(\.new)?"
+    names = {name for name in store.names() if re.fullmatch(pattern, name)}
+    for name in names - {name for name in store.list() if not name.startswith(".")}:
+        # A bucket that forbids deletions can still take the backup.
+        with contextlib.suppress(StoreError, OSError):
+            store.remove(name)
+
+
 def back_up(settings, part_settings, store):
     part = part_settings["part"]
     # Followers too: each host of the new site shuts out its own predecessor.
@@ -111,6 +122,7 @@ def back_up(settings, part_settings, store):
     if not is_leader(part_settings):
         print(f"{part}: another host leads", flush=True)
         return
+    remove_unfinished(settings, part, store)
     store.check_writable()
     started = time.time()
     utc = time.gmtime(started)

@@ -16,6 +16,7 @@ import urllib.parse
 from typing import Any, Dict, List, Optional, Sequence, Tuple
 
 from mesos_copies import write_sparse
+from mesos_ssh import PROGRAM
 from mesos_stores import StoreError, is_full, open_store
 
 Json = Dict[str, Any]
@@ -71,8 +72,7 @@ class Repository:
         self.environment = dict(os.environ, RESTIC_PASSWORD_FILE=settings["passwordFile"], RESTIC_CACHE_DIR=CACHE)
         url = urllib.parse.urlsplit(self.location)
         if url.scheme == "ssh":
-            program, *options = open_store(settings).ssh
-            command = " ".join([program, "-o", "ServerAliveInterval=30", *options, "-s", "sftp"])
+            command = " ".join([PROGRAM, "-o", "ServerAliveInterval=30", *open_store(settings).login, "-s", "sftp"])
             self.options = ["-r", f"sftp:{url.hostname}:{url.path}", "-o", f"sftp.command={command}"]
         elif url.scheme == "s3":
             s3 = settings["s3"]

@@ -10,6 +10,7 @@ import tempfile
 import urllib.parse
 
 from mesos_mounts import require_mounted
+from mesos_ssh import PROGRAM, run_command
 
 # For one command on the other machine.
 REMOTE_SEC = 1800
@@ -84,14 +85,13 @@ class SshStore:
         self.root = parsed.path.rstrip("/")
         port = [] if parsed.port is None else ["-p", str(parsed.port)]
         target = parsed.hostname if parsed.username is None else f"{parsed.username}@{parsed.hostname}"
-        self.ssh = ["ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", *ssh_options, *port, target]
+        self.login = ["-o", "BatchMode=yes", "-o", "ConnectTimeout=10", *ssh_options, *port, target]
 
     def run(self, command, data=b""):
-        result = subprocess.run([*self.ssh, command], input=data, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=REMOTE_SEC, check=False)
-        if result.returncode != 0:
-            lines = result.stderr.decode(errors="replace").strip().splitlines()
-            raise StoreError(f"{self.ssh[-1]}: {lines[-1] if lines else f'exit status {result.returncode}'}")
-        return result.stdout
+        output, failure = run_command(self.login, command, data, REMOTE_SEC)
+        if failure:
+            raise StoreError(f"{self.login[-1]}: {failure}")
+        return output
 
     def quote(self, *names):
         return shlex.quote("/".join([self.root, *names]))
@@ -100,7 +100,7 @@ class SshStore:
         self.run(f"umask 077 && mkdir -p {self.quote()} && echo >{self.quote(PROBE)} && rm -f {self.quote(PROBE)}")
 
     def list(self):
-        return self.run(f"test ! -d {self.quote()} || ls -1 {self.quote()}").decode(errors="replace").splitlines()
+        return self.run(f"test ! -d {self.quote()} || ls -1A {self.quote()}").decode(errors="replace").splitlines()
 
     names = list
 
@@ -108,11 +108,14 @@ class SshStore:
         return self.run(f"cat {self.quote(folder, name)}")
 
     def publish(self, folder, files):
-        unfinished = f".{folder}.new"
-        self.run(f"umask 077 && rm -rf {self.quote(unfinished)} && mkdir -p {self.quote(unfinished)}")
+        unfinished = self.quote(f".{folder}.new")
+        # To cat, a connection that breaks is the end of the file.
+        or_give_up = f"|| {{ rm -rf {unfinished}; exit 1; }}"
+        self.run(f"umask 077 && rm -rf {unfinished} && mkdir -p {unfinished}")
         for name, content in files.items():
-            self.run(f"umask 077 && cat >{self.quote(unfinished, name)} || ( rm -rf {self.quote(unfinished)}; exit 1 )", content)
-        self.run(f"sync; mv {self.quote(unfinished)} {self.quote(folder)} && sync")
+            path = self.quote(f".{folder}.new", name)
+            self.run(f"umask 077 && cat >{path} && test $(wc -c <{path}) -eq {len(content)} {or_give_up}", content)
+        self.run(f"sync; mv {unfinished} {self.quote(folder)} && sync {or_give_up}")
 
     def remove(self, folder):
         self.run(f"rm -rf {self.quote(folder)}")
@@ -123,13 +126,13 @@ class SftpStore(SshStore):
 
     def run(self, command, data=b""):
         """`command` has a line for each of sftp's commands. One that begins with "-" may fail."""
-        options = ["-P" if word == "-p" else word for word in self.ssh[1:]]
-        result = subprocess.run(["sftp", "-b", "-", *options], input=command.encode(), stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=REMOTE_SEC, check=False)
+        options = ["-P" if word == "-p" else word for word in self.login]
+        result = subprocess.run(["sftp", "-S", PROGRAM, "-b", "-", *options], input=command.encode(), stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=REMOTE_SEC, check=False)
         if result.returncode != 0:
             lines = result.stderr.decode(errors="replace").strip().splitlines()
             # "Connection closed" follows the reason. "Failure" is sftp's word for the general error.
             reason = next((line for line in reversed(lines) if not line.startswith("Connection closed")), "the connection was closed")
-            raise StoreError(f"{self.ssh[-1]}: {re.sub(': Failure$', ': SSH_FX_FAILURE; the store may be full', reason.strip())}")
+            raise StoreError(f"{self.login[-1]}: {re.sub(': Failure$', ': SSH_FX_FAILURE; the store may be full', reason.strip())}")
         return result.stdout
 
     def quote(self, *names):
@@ -140,12 +143,12 @@ class SftpStore(SshStore):
 
     def list(self):
         try:
-            lines = self.run(f"cd {self.quote()}\nls -1\n").decode(errors="replace").splitlines()
+            lines = self.run(f"cd {self.quote()}\nls -1a\n").decode(errors="replace").splitlines()
         except StoreError as error:
             if "No such file" not in str(error):
                 raise
             return []
-        return [line for line in lines if not line.startswith("sftp>")]
+        return [line for line in lines if not line.startswith("sftp>") and line not in (".", "..")]
 
     names = list
 
@@ -231,8 +234,15 @@ class S3Store:
         return self.call("get_object", Key=f"{self.prefix}{folder}/{name}")["Body"].read()
 
     def publish(self, folder, files):
-        for name in sorted(files, key=lambda name: name == MANIFEST):
-            self.call("put_object", Key=f"{self.prefix}{folder}/{name}", Body=files[name])
+        try:
+            for name in sorted(files, key=lambda name: name == MANIFEST):
+                self.call("put_object", Key=f"{self.prefix}{folder}/{name}", Body=files[name])
+        except StoreError:
+            # A single object is there whole or not at all, and may be an earlier one.
+            if len(files) > 1:
+                with contextlib.suppress(StoreError):
+                    self.remove(folder)
+            raise
 
     def remove(self, folder):
         for key in sorted(self.keys(f"{folder}/"), key=lambda key: not key.endswith(f"/{MANIFEST}")):

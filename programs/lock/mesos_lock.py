@@ -69,7 +69,6 @@ def answer(rival: Optional[Holder]) -> None:
     owner = None
     with contextlib.suppress(FileNotFoundError), open(OWNER) as file:
         owner = json.load(file)
-    # The login shell may have printed something.
     print("\npulumi-mesos lock: " + json.dumps({"rival": rival, "owner": owner, "history": read_history()}), flush=True)
 
 

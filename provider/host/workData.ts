@@ -1,12 +1,12 @@
 /** What the plugin does on the hosts of a directory that moves. */
 import { randomUUID } from "node:crypto";
-import { once } from "node:events";
 import { text } from "node:stream/consumers";
+import type { RemoteCommand } from "../../clients/ssh/command";
 import type { Connection } from "../../clients/ssh/connection";
 import { formatCall, pythonCommand, RUN_FIRST_LINE } from "../../clients/ssh/python";
-import { commandArguments, type Ssh, startSsh } from "../../clients/ssh/ssh";
+import { type Ssh, startCommand } from "../../clients/ssh/ssh";
 import { HostError } from "../../common/errors";
-import { endGroup } from "../../common/process";
+import { failureReason } from "../../common/process";
 import ask from "../../programs/backup/mesos_ask.py";
 import directories from "../../programs/backup/mesos_directories.py";
 import handOver from "../../programs/backup/mesos_hand_over.py";
@@ -110,10 +110,10 @@ export class Directory {
         return other.call<boolean>("take_probe", { probe }).finally(() => this.call("take_probe", { probe }));
     }
 
-    private async startCall(name: string, request: object): Promise<ReturnType<typeof startSsh>> {
-        const child = startSsh(await commandArguments(this.place.host, this.place.connection, COMMAND, name));
-        child.stdin.write(formatCall(HAND_OVER, name, { path: this.path, ...request }));
-        return child;
+    private async startCall(name: string, request: object): Promise<RemoteCommand> {
+        const command = await startCommand(this.place.host, this.place.connection, COMMAND, name);
+        command.stdin.write(formatCall(HAND_OVER, name, { path: this.path, ...request }));
+        return command;
     }
 
     /**
@@ -130,12 +130,11 @@ export class Directory {
         const sender = await this.startCall("send", {});
         sender.stdin.end();
         sender.stdout.pipe(receiver.stdin);
-        const [answer, errors, sendErrors] = [text(receiver.stdout), text(receiver.stderr), text(sender.stderr)];
-        const [status] = (await once(receiver, "close")) as [number | null];
-        if (status === 0) return JSON.parse(await answer) as string;
-        endGroup(sender.pid);
-        sender.stdout.resume();
-        const reasons = [await errors, await sendErrors].flatMap((lines) => lines.trim().split("\n").at(-1) || []);
+        const [answer, received] = await Promise.all([text(receiver.stdout), receiver.ended]);
+        if (received.code !== 0) sender.kill();
+        sender.stdout.unpipe().resume();
+        if (received.code === 0) return JSON.parse(answer) as string;
+        const reasons = [received, await sender.ended].filter(({ code }) => code).map(failureReason);
         throw new HostError(host, `copy of ${this.path} from ${this.place.host}`, reasons.join("; "));
     }
 }

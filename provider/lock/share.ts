@@ -1,13 +1,12 @@
 /** One run of programs/lock/mesos_lock.py on a host. */
-import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { createInterface } from "node:readline";
+import type { RemoteCommand } from "../../clients/ssh/command";
 import type { Connection, SshFailure } from "../../clients/ssh/connection";
 import { explainFailure } from "../../clients/ssh/failure";
 import { pythonCommand, RUN_FIRST_LINE } from "../../clients/ssh/python";
-import { commandArguments, startSsh } from "../../clients/ssh/ssh";
+import { startCommand } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
 import { asObject, type Json, objectsIn } from "../../common/json";
-import { endGroup } from "../../common/process";
 import program from "../../programs/lock/mesos_lock.py";
 import { toPython } from "../host/library";
 import { type Holder, parseHolder } from "./holder";
@@ -61,7 +60,7 @@ export class Share {
     public readonly startedMs = Date.now();
     /** Never rejects. */
     public readonly ended: Promise<void>;
-    private child: ChildProcessWithoutNullStreams | undefined;
+    private command: RemoteCommand | undefined;
     private isClosed = false;
     private isOwned = false;
 
@@ -83,34 +82,30 @@ export class Share {
     /** @returns why it has ended */
     private async run(call: string): Promise<string> {
         const { host, connection } = this.target;
-        const args = await commandArguments(host, connection, `${pythonCommand} ${RUN_FIRST_LINE}`, "lock");
-        if (this.isClosed) return "closed";
-        const child = startSsh(args);
-        this.child = child;
-        const timer = setTimeout(() => endGroup(child.pid), ANSWER_SEC * 1000);
-        let stderr = "";
-        child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
-        child.on("error", ({ message }) => (stderr += message));
-        createInterface({ input: child.stdout }).on("line", (line) => {
+        const command = await startCommand(host, connection, `${pythonCommand} ${RUN_FIRST_LINE}`, "lock");
+        this.command = command;
+        const timer = setTimeout(() => command.kill(), ANSWER_SEC * 1000);
+        createInterface({ input: command.stdout }).on("line", (line) => {
             if (!line.startsWith(ANSWER)) return;
             clearTimeout(timer);
             const { state, history } = parseAnswer(line.slice(ANSWER.length));
             this.state = state;
             this.history = history;
         });
-        child.stdin.write(`${JSON.stringify(`${program}\n${call}\n`)}\n`);
-        await new Promise((resolve) => child.on("close", resolve));
+        if (this.isClosed) command.kill();
+        else command.stdin.write(`${JSON.stringify(`${program}\n${call}\n`)}\n`);
+        const { stderr } = await command.ended;
         clearTimeout(timer);
         return stderr;
     }
 
     public renew(): void {
-        if (this.state.kind === "granted") this.child?.stdin.write("\n");
+        if (this.state.kind === "granted") this.command?.stdin.write("\n");
     }
 
     /** Tells the host that its holder goes on to change the site. */
     public own(holder: Holder): void {
-        if (!this.isOwned) this.child?.stdin.write("own\n");
+        if (!this.isOwned) this.command?.stdin.write("own\n");
         this.isOwned = true;
         this.state = { kind: "granted", owner: holder };
     }
@@ -118,10 +113,10 @@ export class Share {
     /** Waits for the host, so that the next command finds the share free. */
     public async close(): Promise<void> {
         this.isClosed = true;
-        const { child } = this;
-        if (child === undefined) return;
-        child.stdin.end();
-        const timer = setTimeout(() => endGroup(child.pid), this.state.kind === "granted" ? CLOSE_MS : 0);
+        const { command } = this;
+        if (command === undefined) return;
+        command.stdin.end();
+        const timer = setTimeout(() => command.kill(), this.state.kind === "granted" ? CLOSE_MS : 0);
         await this.ended;
         clearTimeout(timer);
     }

@@ -1,11 +1,11 @@
 /** Allows the hosts' confined keys on an SSH store of backups, with the login of whoever deploys. */
 import { createHash } from "node:crypto";
 import { parseSshLocation } from "../../clients/backups/location";
-import { findSshLogin } from "../../clients/backups/sshLogin";
+import { findSshLogin, runOnStore } from "../../clients/backups/sshLogin";
 import type { Connection } from "../../clients/ssh/connection";
 import { formatCall, pythonCommand, RUN_FIRST_LINE } from "../../clients/ssh/python";
 import { firstLine, UserError } from "../../common/errors";
-import { failureReason, runProcess } from "../../common/process";
+import { failureReason } from "../../common/process";
 import { isRunFor } from "../../common/runContext";
 import access from "../../programs/backup/mesos_access.py";
 import gate from "../../programs/backup/mesos_gate.py";
@@ -41,8 +41,7 @@ export async function askStore({ name, location, connections, grants }: Inputs, 
     const login = await findSshLogin(url.href, connections, TIMEOUT_SEC);
     const request = { name, grants, gate, isDryRun, folder: parseSshLocation(location).folder };
     const input = Buffer.from(formatCall({ mesos_gate: gate, mesos_access: access }, "allow_keys", request));
-    const options = { title: location, timeoutSec: TIMEOUT_SEC, input };
-    const result = await runProcess("ssh", [...login, `${pythonCommand} ${RUN_FIRST_LINE}`], options);
+    const result = await runOnStore(location, login, `${pythonCommand} ${RUN_FIRST_LINE}`, TIMEOUT_SEC, input);
     if (result.code === 0) return JSON.parse(result.stdout.toString()) as Answer;
     throw new UserError(
         `${location}: cannot allow the hosts' keys: ${failureReason(result)}\n` +

@@ -17,14 +17,16 @@ import { zookeeperInstall } from "./zookeeperInstall";
 import { frameworkStates } from "./zookeeperRoot";
 import { timerPaths } from "./backupPaths";
 
-/** Programs of `programs/backup`. */
-export const backupPrograms = [
-    "mesos_backup.py",
-    "mesos_claims.py",
-    "mesos_copies.py",
-    "mesos_mounts.py",
-    "mesos_stores.py",
-] as const;
+const MODULES = ["mesos_backup.py", "mesos_claims.py", "mesos_copies.py", "mesos_mounts.py", "mesos_stores.py"];
+
+/** The programs of `programs/backup` that every backup needs, and `others`, as the files of a folder. */
+export const backupPrograms = (folder: string, others: readonly string[] = []): Record<string, ManagedFile> => ({
+    ...Object.fromEntries(
+        [...MODULES, ...others].map((name) => [`${folder}/${name}`, programFile(`programs/backup/${name}`)]),
+    ),
+    // sftp and restic run it.
+    [`${folder}/mesos_ssh.py`]: programFile("programs/backup/mesos_ssh.py", "0755"),
+});
 
 const paths = {
     ...timerPaths,
@@ -95,9 +97,7 @@ export function planBackups({ site, hosts }: PlanContext, frameworks: readonly S
     const members = resolveMembers(names, hosts);
     const statePaths = frameworkStates(frameworks).map(({ path }) => path);
     const shared: Record<string, ManagedFile> = {
-        ...Object.fromEntries(
-            backupPrograms.map((name) => [`${paths.programs}/${name}`, programFile(`programs/backup/${name}`)]),
-        ),
+        ...backupPrograms(paths.programs),
         ...access.files,
         [paths.service]: managedFile(
             renderTemplate("backup.service", {

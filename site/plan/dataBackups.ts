@@ -9,7 +9,7 @@ import { backupPrograms, formatMounts } from "./backup";
 import { DATA_PROGRAMS, DATA_SETTINGS, dataPaths } from "./backupPaths";
 import type { PlanContext } from "./context";
 import { dataSecret, type DataSet, listDataSets, volumePath } from "./dataSets";
-import { enabledUnit, jsonFile, managedDirectory, managedFile, programFile, unitPath } from "./files";
+import { enabledUnit, jsonFile, managedDirectory, managedFile, unitPath } from "./files";
 import type { Host } from "./hosts";
 import { isBelow, makeHostSpec, type ServiceSpec } from "./makeHostSpec";
 import { agentPaths } from "./paths";
@@ -19,7 +19,6 @@ import { targetAccess } from "./storeAccess";
 import type { HostSpec, PoolPlan } from "./types";
 
 const MODULES = [
-    ...backupPrograms,
     "mesos_arrival.py",
     "mesos_contents.py",
     "mesos_data.py",
@@ -149,10 +148,10 @@ function planHost(sets: readonly DataSet[], place: DataHost): HostSpec {
         // A restore needs the owners of the data before it starts the agent or their services.
         users: [...agentUsers, ...Array.from(owners, (name) => ({ name }))],
         directories: { [DATA_PROGRAMS]: managedDirectory(), [DATA_SETTINGS]: managedDirectory("root", "0700") },
-        files: Object.fromEntries([
-            ...MODULES.map((name) => [`${DATA_PROGRAMS}/${name}`, programFile(`programs/backup/${name}`)] as const),
-            ...parts.flatMap(({ files }) => Object.entries(files)),
-        ]),
+        files: {
+            ...backupPrograms(DATA_PROGRAMS, MODULES),
+            ...Object.fromEntries(parts.flatMap(({ files }) => Object.entries(files))),
+        },
         units: Object.fromEntries(parts.flatMap(({ units }) => Object.entries(units))),
         service: { kind: "dataBackup", members: [{ name: host.name, address: host.address, zone: host.zone }] },
     });

@@ -1,6 +1,7 @@
 /** An `ssh` that connects to nothing: it runs the real program of the site's lock here, in a folder for each address. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { START_MARK } from "../../clients/ssh/command";
 import { LEASE_SEC } from "../../provider/lock/share";
 
 /**
@@ -14,6 +15,7 @@ export function writeLockSsh(folder: string, otherwise = ""): void {
 [[ " $* " = *" -G "* ]] && exit 0
 address=\${@: -2:1}
 if [ ! -e "${folder}/$address.down" ]; then
+    echo ${START_MARK}
     IFS= read -r -N 80 start
     if [[ $start = *"share of the site's lock"* ]]; then
         IFS= read -r rest

@@ -141,6 +141,7 @@ async function withPrograms(run, work) {
     await tryToPrepare("some tests of file formats", () =>
         ensurePackages([...javaPackages, { command: "systemd-analyze", package: "systemd" }]),
     );
+    await tryToPrepare("the test of a login shell", () => ensurePackages([{ command: "tcsh", package: "tcsh" }]));
     await tryToPrepare(
         "the tests with an SSH server",
         async () => (process.env.PULUMI_MESOS_SSHD ??= await ensureSshd()),

@@ -24,6 +24,8 @@ export interface Sshd {
     countConnections(): number;
     /** Closes the next connections at once, as sshd does beyond `MaxStartups`. */
     dropConnections(count: number): void;
+    /** Gives the account another shell. @param startUp its commands at each login */
+    setShell(shell: "bash" | "tcsh", startUp: string): void;
     stop(): void;
 }
 
@@ -32,7 +34,9 @@ export async function startSshd(dir: string, settings = "", address = "127.0.0.1
     mkdirSync(dir);
     for (const name of ["host", "id"])
         execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "", "-f", join(dir, name)]);
-    writeFileSync(join(dir, "passwd"), `keeper:*:1000:1000::${dir}:/bin/sh\n`);
+    const writeAccount = (shell: string): void =>
+        writeFileSync(join(dir, "passwd"), `keeper:*:1000:1000::${dir}:/bin/${shell}\n`);
+    writeAccount("sh");
     writeFileSync(join(dir, "config"), `HostKey ${dir}/host\n${CONFIG}\n${settings}\n`);
     let connections = 0;
     let toDrop = 0;
@@ -58,6 +62,10 @@ export async function startSshd(dir: string, settings = "", address = "127.0.0.1
         privateKeyFile: join(dir, "id"),
         countConnections: () => connections,
         dropConnections: (count) => void (toDrop = count),
+        setShell(shell, startUp) {
+            writeAccount(shell);
+            writeFileSync(join(dir, `.${shell}rc`), `${startUp}\n`);
+        },
         stop: () => void server.close(),
     };
 }

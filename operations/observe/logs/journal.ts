@@ -1,6 +1,6 @@
 /** The journal of the site's services on a host, read over SSH. */
 import { createInterface } from "node:readline";
-import { commandArguments, endSshCommands, explainResult, startSsh } from "../../../clients/ssh/ssh";
+import { explainResult, startCommand } from "../../../clients/ssh/ssh";
 import { UsageError } from "../../../common/errors";
 import { quoteForShell } from "../../../common/formats/shell";
 import { asObject, asString } from "../../../common/json";
@@ -55,7 +55,7 @@ export function findUnits(host: string, specs: readonly HostSpec[], service: str
 
 /**
  * @param text a line of `journalctl -o json`, which writes a message that is not printable as a list of bytes
- * @returns undefined for anything else, such as what a login script prints
+ * @returns undefined for anything else, such as a line that is cut short
  */
 export function parseEntry(text: string): JournalEntry | undefined {
     let fields;
@@ -87,23 +87,17 @@ export async function readJournal(
         ...(follow ? ["--follow"] : []),
         ...units.map((unit) => `--unit=${unit}`),
     ];
-    const args = await commandArguments(host, connection, words.map(quoteForShell).join(" "), step);
-    if (signal.aborted) return;
-    const child = startSsh(args);
-    signal.addEventListener("abort", endSshCommands);
-    child.stdin.end();
-    let stderr = "";
-    let startError: Error | undefined;
-    child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
-    child.on("error", (error) => (startError = error));
-    createInterface({ input: child.stdout }).on("line", (line) => {
+    const command = await startCommand(host, connection, words.map(quoteForShell).join(" "), step);
+    const stop = (): void => command.kill();
+    signal.addEventListener("abort", stop);
+    if (signal.aborted) stop();
+    command.stdin.end();
+    createInterface({ input: command.stdout }).on("line", (line) => {
         const entry = parseEntry(line);
         if (entry !== undefined) onEntry({ ...entry, line: maskSecrets(entry.line, secrets) });
     });
-    const code = await new Promise<number | null>((resolve) => child.on("close", resolve));
-    signal.removeEventListener("abort", endSshCommands);
-    // A signal has ended ssh, which has a process group of its own: that was the listener above.
-    if (code === 0 || child.signalCode !== null) return;
-    const result = { code, stdout: "", stderr, isOverdue: false, startError };
-    throw await explainResult(host, connection, result, { step, timeoutSec: 0 });
+    const ending = await command.ended;
+    signal.removeEventListener("abort", stop);
+    if (ending.code === 0 || signal.aborted) return;
+    throw await explainResult(host, connection, ending, { step, timeoutSec: 0 });
 }

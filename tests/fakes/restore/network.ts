@@ -4,14 +4,14 @@ import { Socket } from "node:net";
 import { PassThrough } from "node:stream";
 import { RequestError, requestText } from "../../../clients/http/request";
 import { requestMesos } from "../../../clients/mesos/request";
+import type { RemoteCommand, SshResult } from "../../../clients/ssh/command";
 import { dialPort, timeoutVia } from "../../../clients/ssh/dial";
 import { runInSession } from "../../../clients/ssh/pythonSession";
-import { loginArguments } from "../../../clients/ssh/ssh";
+import { startCommand } from "../../../clients/ssh/ssh";
 import { ERROR_CODE, ZooKeeperError } from "../../../clients/zookeeper/errors";
 import { ZooKeeperSession } from "../../../clients/zookeeper/session";
 import { UserError } from "../../../common/errors";
 import { asObject, asString } from "../../../common/json";
-import { type ProcessResult, runProcess } from "../../../common/process";
 import {
     type Answer,
     answerAsMarathon,
@@ -38,14 +38,16 @@ function failHttp(fault: Fault): Answer {
     throw new RequestError("no answer in time", fault !== "time-out");
 }
 
-function failSsh(fault: Fault): ProcessResult {
-    if (fault === "time-out after its effect") return throwFault(fault);
+const answerWith = (text: string): SshResult => ({ code: 0, stdout: Buffer.from(text), stderr: "", isOverdue: false });
+
+function failSsh(fault: Fault): SshResult {
+    if (fault === "time-out after its effect") return { ...answerWith(""), code: null, isOverdue: true };
     const stderr = {
         "time-out": "ssh: connect to host it port 22: Connection timed out",
         403: "sudo: a password is required",
         500: "[Errno 5] Input/output error",
     }[fault];
-    return { code: fault === "time-out" ? 255 : 1, stdout: Buffer.alloc(0), stderr };
+    return { ...answerWith(""), code: fault === "time-out" ? 255 : 1, stderr };
 }
 
 function failZooKeeper(fault: Fault): never {
@@ -113,7 +115,6 @@ export class FaultyNetwork {
     }
 
     private connectHosts(): void {
-        jest.mocked(loginArguments).mockImplementation((host) => Promise.resolve([host]));
         jest.mocked(timeoutVia).mockReturnValue(60_000);
         jest.mocked(dialPort).mockImplementation((address) => {
             const stream = new PassThrough();
@@ -123,25 +124,26 @@ export class FaultyNetwork {
             );
             return stream;
         });
-        jest.mocked(runInSession).mockImplementation(async (host, _, { code }) => {
+        jest.mocked(runInSession).mockImplementation((host, _, { code }) => {
             // The long program comes first, then the verb and its settings.
             const args = JSON.parse(`[${code.slice(code.indexOf(",") + 1, code.indexOf("]\n"))}]`) as string[];
-            const result = await runProcess("ssh", [host, args.join(" ")], { timeoutSec: 1 });
-            return { ...result, stdout: result.stdout.toString(), isOverdue: false, startError: undefined };
+            return this.runOnHost(host, args.join(" "));
         });
-        jest.mocked(runProcess).mockImplementation((_, [host = "", command = ""], { input }) => {
-            const claim = (): ProcessResult => {
-                this.site.host(host).hasClaimedStore = this.site.host(host).installed.has("mesos-backup.timer");
-                return { code: 0, stdout: Buffer.alloc(0), stderr: "" };
-            };
-            if (command.endsWith(" claim")) return this.send(`${host}: claim`, claim, failSsh);
-            const [verb = "", argument = ""] = command.split(" ").slice(-2);
-            const settings = JSON.parse(Buffer.from(argument, "base64").toString()) as HostSettings;
-            const serve = (): ProcessResult => {
-                const answer = answerOnHost(this.site, host, verb, settings, input);
-                return { code: 0, stdout: Buffer.from(JSON.stringify(answer)), stderr: "" };
-            };
-            return this.send(`${host}: ${verb}`, serve, failSsh);
+        jest.mocked(startCommand).mockImplementation((host, _, command) => {
+            const finish = (input: Buffer) => this.runOnHost(host, command, input);
+            return Promise.resolve({ finish } as unknown as RemoteCommand);
         });
+    }
+
+    private runOnHost(host: string, command: string, input?: Buffer): Promise<SshResult> {
+        const claim = (): SshResult => {
+            this.site.host(host).hasClaimedStore = this.site.host(host).installed.has("mesos-backup.timer");
+            return answerWith("");
+        };
+        if (command.endsWith(" claim")) return this.send(`${host}: claim`, claim, failSsh);
+        const [verb = "", argument = ""] = command.split(" ").slice(-2);
+        const settings = JSON.parse(Buffer.from(argument, "base64").toString()) as HostSettings;
+        const serve = () => answerWith(JSON.stringify(answerOnHost(this.site, host, verb, settings, input)));
+        return this.send(`${host}: ${verb}`, serve, failSsh);
     }
 }

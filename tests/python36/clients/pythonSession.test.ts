@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Connection } from "../../../clients/ssh/connection";
 import { sessionSsh } from "../../../clients/ssh/pythonSession";
-import { endSshCommands } from "../../../clients/ssh/ssh";
+import { endSshCommands } from "../../../clients/ssh/command";
 import { runOnHost, toPython } from "../../../provider/host/library";
 import { hasSshd, startSshd } from "../../support/sshd";
 

@@ -196,7 +196,9 @@ test.each(Object.entries(UPLOADED))("%s is uploaded from the project", async (_,
         [...artifacts, nodejs].map((file) => file?.source),
     );
     expect(sources).toContain(FILE);
-    writeFileSync(join(project, "ssh"), '#!/bin/sh\ncase "$*" in *cat) cat;; esac', { mode: 0o755 });
+    writeFileSync(join(project, "ssh"), '#!/bin/sh\nfor last; do :; done; [ "$1" = -G ] || sh -c "$last"', {
+        mode: 0o755,
+    });
     jest.replaceProperty(process, "env", { ...process.env, PATH: `${project}:/usr/bin:/bin` });
     const options = { step: "upload", stdin: "", upload: FILE, timeoutSec: 60 };
     expect(await openSsh.runCommand("bm1", { address: "127.0.0.1" }, "cat", options)).toContain(MARK);

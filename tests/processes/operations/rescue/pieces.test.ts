@@ -205,7 +205,7 @@ test.each([
 test("a command on another machine that fails without a message is reported with its exit status", () =>
     withFakeSsh(async () => {
         const store = openStore("ssh://host.example/backups", dir);
-        await expect(store.listFolders()).rejects.toThrow("ssh://host.example/backups: exit status 3");
+        await expect(store.listFolders()).rejects.toThrow(/^ssh:..host.example.backups: .*exit status 3$/);
     }, "exit 3"));
 
 test("the time of each step is in the final table", async () => {

@@ -27,7 +27,9 @@ const readKeys = (): string[] => readFileSync(join(dir, "sshd/.ssh/authorized_ke
 
 beforeEach(async () => {
     dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-keys-"));
-    if (hasSshd) sshd = await startSshd(join(dir, "sshd"), "Subsystem sftp internal-sftp");
+    if (!hasSshd) return;
+    sshd = await startSshd(join(dir, "sshd"), "Subsystem sftp internal-sftp");
+    sshd.setShell("bash", "echo 'Quota: 3 of 50 GB used'");
 });
 afterEach(() => {
     if (hasSshd) sshd.stop();
@@ -80,6 +82,8 @@ const listOptions = (host: string, key: string): string[] => [
 
 /** @returns those of sftp's commands that succeed with the host's key. Each path begins with @, which stands for the test's folder. */
 async function listAllowed(host: string, commands: readonly string[], key = "db.id"): Promise<string[]> {
+    // A plain sftp cannot skip the greeting.
+    sshd.setShell("bash", "");
     const allowed: string[] = [];
     for (const command of commands) {
         const input = Buffer.from(command.replaceAll(" @", ` ${dir}/`));
@@ -144,16 +148,19 @@ withStore("the key of ZooKeeper and the masters keeps their backups, and deletes
     await deploy(["bm4"]);
     const others = [`${ENTRY}/bm4`, "store/small-20270101T000000Z-pulumi", "store/other-20270101T000000Z-registry"];
     for (const folder of others) shell(`mkdir -p ${folder}; echo saved >${folder}/config`);
-    const code = `import json, sys
+    const code = `import json, os, sys
 sys.path[:0] = ["programs/backup"]
 import mesos_backup as m
 settings = dict(json.load(open(sys.argv[1])), file=sys.argv[1], keep=1)
 m.LAST = m.METRICS = "${dir}/bm1/metrics"
 m.is_leader, m.pack = lambda _: True, lambda _, out: out.write(b"nodes") and {}
 m.open_store(settings).publish("${OF_TIMER}".replace("2027", "2020"), {"manifest.json": b"{}"})
+os.makedirs("${dir}/store/.${OF_TIMER}.new")
+open("${dir}/store/.${OF_TIMER}.new/zookeeper.age", "w").close()
 m.back_up_with_room(settings, {"part": "zookeeper"})`;
     const result = await runProcess("python3", ["-Bc", code, join(dir, "bm1/etc/settings.json")], { timeoutSec: 60 });
     expect(`${result.stderr}${result.stdout.toString()}`).toMatch(/^zookeeper: stored in .*\nremoved small-2020/);
+    expect(shell("ls -A store")).not.toContain(".new");
     const removals = others.map((folder) => `rm @${folder}/config`);
     expect(await listAllowed("bm1", removals, "id")).toEqual([]);
 });

@@ -89,11 +89,12 @@ test("the program runs as it is sent to a host", async () => {
     environment.restore();
 });
 
-(hasSshd ? test : test.skip)("the timer's store works through a real SSH server", async () => {
+(hasSshd ? test : test.skip)("the timer's store works through an SSH server whose login prints", async () => {
     const sshd = await startSshd(join(dir, "sshd"));
+    sshd.setShell("bash", "printf 'Quota: 3 of 50 GB used'");
     const sshOptions = [
         "-F",
-        "/dev/null",
+        write("ssh_config", "RequestTTY force\nRemoteCommand tmux\n"),
         "-i",
         sshd.privateKeyFile,
         "-o",
@@ -102,7 +103,7 @@ test("the program runs as it is sent to a host", async () => {
     const code = `import json, sys, mesos_stores
 store = mesos_stores.open_store(json.loads(sys.argv[1]))
 store.check_writable()
-store.publish("one", {"file": bytes([0, 255])})
+store.publish("one", {"file": bytes([0, 255, 10])})
 print(store.list(), list(store.read("one", "file")))
 store.remove("one")
 store.read("one", "file")`;
@@ -111,6 +112,6 @@ store.read("one", "file")`;
     ]);
     sshd.stop();
     expect(stderr).toMatch(/StoreError: keeper@127.0.0.1: cat: .*No such file/);
-    expect(stdout.toString()).toBe("['one'] [0, 255]\n");
+    expect(stdout.toString()).toBe("['one'] [0, 255, 10]\n");
     expect(readdirSync(join(dir, "store"))).toEqual([]);
 });

@@ -122,6 +122,21 @@ test("an unfinished backup is not listed", async () => {
     expect(existsSync(place)).toBe(false);
 });
 
+test("a backup that fails leaves nothing, and the next one removes what a killed one has left", async () => {
+    const store = openAsAdministrator();
+    const [killed, whole] = ["alpha-20200101T000000Z", "alpha-20200102T000000Z"];
+    const underWay = `alpha-${new Date().toISOString().replace(/[-:]|\.\d+/g, "")}`;
+    await store.publishFolder(whole, files);
+    for (const name of [underWay, killed]) await store.publishFolder(name, { "registry.age": files["registry.age"] });
+    // The store refuses such a long key.
+    const refused = "x".repeat(2000);
+    const failing = store.publishFolder("alpha-20200103T000000Z", { ...files, [refused]: Buffer.from("x") });
+    await expect(failing).rejects.toThrow("write");
+    await runOnHost(`store.publish("alpha-timer", {"registry.age": b"x", "${refused}": b"x"})`);
+    expect(await runOnHost("sorted({key.partition('/')[0] for key in store.keys()})")).toEqual([whole, underWay]);
+    for (const name of [whole, underWay]) await store.removeFolder(name);
+});
+
 test("errors contain the message of the store", async () => {
     await expect(openAsAdministrator().readFile("alpha-one", "registry.age")).rejects.toThrow(
         /^s3:\/\/backups\/alpha: read alpha-one\/registry\.age: .*does not exist/,

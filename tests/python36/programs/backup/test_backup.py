@@ -175,3 +175,10 @@ def test_a_lower_retention_frees_a_full_store_but_only_on_the_leader(timer: Time
     assert (timer.run(deployed=2000), list_backups()) == (1, before)
     timer.leads = True
     assert (timer.run(deployed=2000), list_backups()) == (0, ["alpha-20270120T080000Z-zookeeper"])
+
+
+def test_the_remains_of_a_killed_run_are_removed(timer: Timer) -> None:
+    others = [".alpha-20200101T000000Z-registry.new", ".beta-20200101T000000Z-zookeeper.new"]
+    write_tree(STORE, {f"{name}/half.age": "half" for name in [f".{OLD}.new", *others]})
+    assert timer.run() == 0
+    assert [name for name in list_backups() if name.endswith(".new")] == others

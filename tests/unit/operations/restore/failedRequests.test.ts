@@ -36,8 +36,7 @@ jest.mock("../../../../clients/http/request", () => mockOnly("clients/http/reque
 jest.mock("../../../../clients/mesos/request", () => mockOnly("clients/mesos/request", "requestMesos"));
 jest.mock("../../../../clients/ssh/dial");
 jest.mock("../../../../clients/ssh/pythonSession");
-jest.mock("../../../../clients/ssh/ssh", () => mockOnly("clients/ssh/ssh", "loginArguments"));
-jest.mock("../../../../common/process", () => mockOnly("common/process", "runProcess"));
+jest.mock("../../../../clients/ssh/ssh", () => mockOnly("clients/ssh/ssh", "startCommand"));
 jest.mock("../../../../site", () => jest.requireActual<Plans>("../rescue/rememberedPlans").rememberPlans());
 jest.mock("../../../../stack/declaredWork", () =>
     jest.requireActual<Plans>("../rescue/rememberedPlans").rememberDifferences(),

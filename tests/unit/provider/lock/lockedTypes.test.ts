@@ -5,7 +5,7 @@ import { createPluginLock, lockChanges } from "../../../../provider/lock/lockedT
 import type { Context, ResourceType } from "../../../../provider/resources/resource";
 import { DOWN, heldBy, holderOf, pass, scriptSessions, toHost, watch } from "./sessions";
 
-jest.mock("../../../../clients/ssh/ssh", () => ({ commandArguments: jest.fn(), startSsh: jest.fn() }));
+jest.mock("../../../../clients/ssh/ssh", () => ({ startCommand: jest.fn() }));
 
 const { replies, sessions, signals, listOwned } = scriptSessions();
 const server = (host: string, kind = "zookeeper", more = {}) => ({ ...toHost(host), service: { kind }, ...more });

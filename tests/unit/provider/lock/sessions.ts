@@ -2,11 +2,10 @@
  * Scripted answers to the lock's logins, on a clock that the test moves. The suite must mock clients/ssh/ssh.
  * tests/python36/provider/siteLock.test.ts has the hosts' real program.
  */
-import type { ChildProcessWithoutNullStreams } from "node:child_process";
-import { EventEmitter } from "node:events";
 import { PassThrough } from "node:stream";
 import timers from "node:timers/promises";
-import { commandArguments, startSsh } from "../../../../clients/ssh/ssh";
+import type { Ending, RemoteCommand } from "../../../../clients/ssh/command";
+import { startCommand } from "../../../../clients/ssh/ssh";
 import type { Holder } from "../../../../provider/lock/holder";
 
 interface Answer {
@@ -18,8 +17,6 @@ interface Answer {
 export const SILENT = Symbol("silent");
 export const DOWN = "ssh: connect to host: Connection refused\n";
 export const DENIED = "root@host: Permission denied (publickey).\n";
-/** No real process has such an id. */
-const FIRST_PID = 2 ** 30;
 
 export const toHost = (host: string, address = host) => ({ host, connection: { address } });
 export const holderOf = (verb: string, more: Partial<Holder> = {}): Holder => ({
@@ -36,35 +33,36 @@ export const heldBy = (holder: Holder): Answer => ({ rival: holder, owner: holde
 
 export const pass = (ms: number): Promise<void> => jest.advanceTimersByTimeAsync(ms);
 
-export class Session extends EventEmitter {
+export class Session {
     /** The program, then the lines that follow it. */
     public readonly input: string[] = [];
     public readonly stdout = new PassThrough();
-    public readonly stderr = new PassThrough();
     public readonly stdin = {
         write: (text: string) => this.input.push(text),
         end: () => this.isResponsive && this.end(),
     };
     public isOpen = true;
     public isResponsive = false;
+    public isKilled = false;
+    private onEnd: (ending: Ending) => void = () => undefined;
+    public readonly ended = new Promise<Ending>((resolve) => (this.onEnd = resolve));
 
-    public constructor(
-        public readonly address: string,
-        public readonly pid: number,
-    ) {
-        super();
-    }
+    public constructor(public readonly address: string) {}
 
     public answer(answer: Answer): void {
         this.isResponsive = true;
-        this.stdout.write(`Welcome\npulumi-mesos lock: ${JSON.stringify(answer)}\n`);
+        this.stdout.write(`pulumi-mesos lock: ${JSON.stringify(answer)}\n`);
         if (answer.rival !== undefined) this.end();
     }
 
     public end(errors = ""): void {
         this.isOpen = false;
-        this.stderr.write(errors);
-        setTimeout(() => this.emit("close"), 1);
+        setTimeout(() => this.onEnd({ code: 255, stderr: errors }), 1);
+    }
+
+    public kill(): void {
+        this.isKilled = true;
+        this.end();
     }
 }
 
@@ -75,13 +73,13 @@ export function scriptSessions() {
     const sessions: Session[] = [];
     const signals: [number, unknown][] = [];
 
-    function start([address = ""]: readonly string[]): ChildProcessWithoutNullStreams {
-        const session = new Session(address, FIRST_PID + sessions.length);
+    function start(address: string): RemoteCommand {
+        const session = new Session(address);
         const reply = replies.get(address) ?? {};
         sessions.push(session);
         if (typeof reply === "string") session.end(reply);
         else if (reply !== SILENT) session.answer(reply);
-        return session as unknown as ChildProcessWithoutNullStreams;
+        return session as unknown as RemoteCommand;
     }
 
     beforeEach(() => {
@@ -92,11 +90,9 @@ export function scriptSessions() {
         jest.spyOn(timers, "setTimeout").mockImplementation((ms) => new Promise((wake) => setTimeout(wake, ms)));
         jest.spyOn(process, "kill").mockImplementation((pid, signal) => {
             signals.push([pid, signal]);
-            sessions.find((session) => session.pid === -pid)?.end();
             return true;
         });
-        jest.mocked(commandArguments).mockImplementation((_, { address }) => Promise.resolve([address]));
-        jest.mocked(startSsh).mockImplementation(start);
+        jest.mocked(startCommand).mockImplementation((_, { address }) => Promise.resolve(start(address)));
     });
     afterEach(() => {
         jest.useRealTimers();
@@ -109,6 +105,7 @@ export function scriptSessions() {
         replies,
         sessions,
         signals,
+        listKilled: () => listAddresses(({ isKilled }) => isKilled),
         listOpen: () => listAddresses(({ isOpen }) => isOpen),
         listOwned: () => listAddresses(({ input }) => input.includes("own\n")),
         countLogins: (address: string) => listAddresses((session) => session.address === address).length,

@@ -1,13 +1,13 @@
 /** One host's share of the lock, and the holder that it names. */
 import os from "node:os";
-import { commandArguments } from "../../../../clients/ssh/ssh";
+import { startCommand } from "../../../../clients/ssh/ssh";
 import { createHolder, describeHolder, describeUser, parseHolder } from "../../../../provider/lock/holder";
 import { Share } from "../../../../provider/lock/share";
 import { DENIED, DOWN, heldBy, holderOf, pass, scriptSessions, SILENT, toHost, watch } from "./sessions";
 
-jest.mock("../../../../clients/ssh/ssh", () => ({ commandArguments: jest.fn(), startSsh: jest.fn() }));
+jest.mock("../../../../clients/ssh/ssh", () => ({ startCommand: jest.fn() }));
 
-const { replies, sessions, signals, listOpen } = scriptSessions();
+const { replies, sessions, listKilled, listOpen } = scriptSessions();
 const [up, other] = [holderOf("up"), holderOf("restore")];
 
 async function open(action: "take" | "read" = "take"): Promise<Share> {
@@ -18,7 +18,7 @@ async function open(action: "take" | "read" = "take"): Promise<Share> {
 
 test("the host gets the program with the action, the holder and the lease", async () => {
     await open("read");
-    expect(jest.mocked(commandArguments).mock.lastCall).toEqual([
+    expect(jest.mocked(startCommand).mock.lastCall).toEqual([
         "m1",
         { address: "m1" },
         expect.stringMatching(/^python3 .*sys\.stdin/),
@@ -27,13 +27,13 @@ test("the host gets the program with the action, the holder and the lease", asyn
     expect(JSON.parse(sessions[0]?.input[0] ?? "")).toMatch(/def serve.*\nserve\("read", .*ann@laptop.*, 60\)\n$/s);
 });
 
-test("an answer names owner and history, whatever the login shell prints", async () => {
+test("an answer names owner and history, whatever else is printed", async () => {
     replies.set("m1", { owner: other, history: [other, "damaged"] });
     const share = await open();
     sessions[0]?.stdout.write("You have mail\n");
     await pass(60_000);
     expect(share).toMatchObject({ state: { kind: "granted", owner: other }, history: [other] });
-    expect(signals).toEqual([]);
+    expect(listKilled()).toEqual([]);
 });
 
 test("an answer that is cut short grants nothing", async () => {
@@ -75,9 +75,8 @@ test.each([
 test("an ssh that cannot be started, or a bastion that fails, is the reason", async () => {
     replies.set("m1", SILENT);
     const share = await open();
-    sessions[0]?.emit("error", new Error("spawn ssh ENOENT"));
-    sessions[0]?.end();
-    jest.mocked(commandArguments).mockRejectedValue(new Error("the bastion is down\n  fix: start it"));
+    sessions[0]?.end("spawn ssh ENOENT");
+    jest.mocked(startCommand).mockRejectedValue(new Error("the bastion is down\n  fix: start it"));
     expect([(await open()).state, share.state]).toMatchObject([
         { kind: "unknown", reason: "the bastion is down" },
         { kind: "unknown", reason: "spawn ssh ENOENT" },
@@ -109,7 +108,7 @@ describe("closing", () => {
     test("ends the input, and kills nothing if the host follows", async () => {
         const closed = watch((await open()).close());
         await pass(5000);
-        expect([closed.now, listOpen(), signals]).toEqual(["done", [], []]);
+        expect([closed.now, listOpen(), listKilled()]).toEqual(["done", [], []]);
     });
 
     test("waits 2 s for a host that has granted the share", async () => {
@@ -129,10 +128,11 @@ describe("closing", () => {
         expect([closed.now, listOpen()]).toEqual(["done", []]);
     });
 
-    test("before the login prevents it", async () => {
+    test("before the login sends no program", async () => {
+        replies.set("m1", SILENT);
         const share = new Share(toHost("m1"), "take", up);
-        await Promise.all([share.close(), share.ended]);
-        expect([share.state, sessions]).toMatchObject([{ kind: "unknown", reason: "closed" }, []]);
+        await Promise.all([share.close(), share.ended, pass(5)]);
+        expect([share.state.kind, sessions]).toMatchObject(["unknown", [{ input: [], isKilled: true }]]);
     });
 });
 

@@ -2,7 +2,7 @@
 import { LockRefused, SiteLock } from "../../../../provider/lock/siteLock";
 import { DENIED, DOWN, heldBy, holderOf, pass, scriptSessions, SILENT, toHost, watch } from "./sessions";
 
-jest.mock("../../../../clients/ssh/ssh", () => ({ commandArguments: jest.fn(), startSsh: jest.fn() }));
+jest.mock("../../../../clients/ssh/ssh", () => ({ startCommand: jest.fn() }));
 
 const { replies, sessions, listOpen, listOwned, countLogins } = scriptSessions();
 const ALL = ["m1", "m2", "m3"];

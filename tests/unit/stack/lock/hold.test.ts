@@ -5,7 +5,7 @@ import { ABORT_SIGNAL } from "../../../../stack/engine/signals";
 import { holdLock, holdMachines } from "../../../../stack/lock/hold";
 import { DOWN, heldBy, holderOf, pass, scriptSessions, toHost, watch } from "../../provider/lock/sessions";
 
-jest.mock("../../../../clients/ssh/ssh", () => ({ commandArguments: jest.fn(), startSsh: jest.fn() }));
+jest.mock("../../../../clients/ssh/ssh", () => ({ startCommand: jest.fn() }));
 jest.mock("../../../../stack/lock/hosts", () => ({ listLockHosts: () => [toHost("vm")] }));
 
 const { replies, sessions, signals, listOpen } = scriptSessions();
