@@ -9,7 +9,7 @@ import { readIniInventory } from "./iniInventory";
 import { Inventory, type Member, type Variable, type Variables } from "./inventory";
 import { guessPlaybookFolder, openPlaybookFolder } from "./playbookFolder";
 import { type HostList, HostSources, type ListedHost, type Origin } from "./sources";
-import { isEncrypted, openVariableFolder, readYamlInventory, YAML_ENDINGS } from "./yamlInventory";
+import { isEncrypted, MAX_DEPTH, openVariableFolder, readYamlInventory, YAML_ENDINGS } from "./yamlInventory";
 
 type InventoryFile = Extract<HostFile, { kind: "ansible" }>;
 
@@ -28,17 +28,41 @@ const UNUSED_VARIABLES = [
     "ansible_ssh_pass",
 ];
 
-function parseInventory(file: string, sources: HostSources): Inventory {
-    const inventory = new Inventory(file, sources);
-    const text = sources.readText(file);
-    const firstLine = /^[^\s#;].*/m.exec(text)?.[0] ?? "";
-    if (isEncrypted(text) || text.startsWith("#!") || /^plugin: *\S/m.test(text))
-        sources.refuse({ file }, "the inventory is dynamic or encrypted", {
-            fix: `name a copy of it, without secrets: ansible-inventory -i ${file} --list --yaml --output hosts.yaml`,
-        });
-    else if (YAML_ENDINGS.includes(extname(file)) || /^(---|\{|\S+:(\s|$))/.test(firstLine))
-        readYamlInventory(inventory, sources.parseYaml(file, text, "inventory"));
-    else readIniInventory(inventory, text);
+/** `IGNORED` of Ansible's inventory/manager.py, with the defaults of version 2.19. Earlier ones skip `.ini` too. */
+const IGNORED = /^\.|^(host_vars|group_vars|vars_plugins)$|(~|\.(pyc|pyo|swp|bak|rpm|md|txt|rst|orig|cfg|retry))$/;
+
+/** In the order in which Ansible reads them. */
+function listInventoryFiles(path: string, sources: HostSources, depth = 0): string[] {
+    const kind = sources.kindOf(path);
+    if (kind === "file") return [path];
+    if (kind === undefined || depth === MAX_DEPTH) {
+        sources.refuse({ file: path }, "this leads to no file", { fix: "repair the link, or remove it" });
+        return [];
+    }
+    const names = sources.listFolder(path).filter((name) => !IGNORED.test(name));
+    return names.sort().flatMap((name) => listInventoryFiles(join(path, name), sources, depth + 1));
+}
+
+/** @param path a file, or a folder whose files form one inventory */
+function parseInventory(path: string, sources: HostSources): Inventory {
+    const inventory = new Inventory(path, sources);
+    const faults = sources.issues.length;
+    for (const file of listInventoryFiles(path, sources)) {
+        // The groups of a faulty file would be missed in the next.
+        if (sources.issues.length > faults) break;
+        const text = sources.readText(file);
+        const firstLine = /^[^\s#;].*/m.exec(text)?.[0] ?? "";
+        if (isEncrypted(text) || text.startsWith("#!") || /^plugin: *\S/m.test(text))
+            sources.refuse({ file }, "the inventory is dynamic or encrypted", {
+                fix: `name a copy of it, without secrets: ansible-inventory -i ${path} --list --yaml --output hosts.yaml`,
+            });
+        // A failed export must not remove its hosts from the site.
+        else if (file !== path && sources.texts.get(file) === "")
+            sources.refuse({ file }, "the file is empty", { fix: "restore its hosts, or remove it" });
+        else if (YAML_ENDINGS.includes(extname(file)) || /^(---|\{|\S+:(\s|$))/.test(firstLine))
+            readYamlInventory(inventory, sources.parseYaml(file, text, "inventory"));
+        else readIniInventory(inventory, file, text);
+    }
     return inventory;
 }
 
@@ -144,12 +168,13 @@ function openLayers(
     { path, playbookDir, variables }: InventoryFile,
     sources: HostSources,
 ): (host: Member, groups: readonly Member[]) => Variables[] {
-    const readGroupFiles = openVariableFolder(join(dirname(path), "group_vars"), sources);
-    const readHostFiles = openVariableFolder(join(dirname(path), "host_vars"), sources);
-    const folder = playbookDir ?? guessPlaybookFolder(path, sources);
+    const home = sources.kindOf(path) === "folder" ? path : dirname(path);
+    const readGroupFiles = openVariableFolder(join(home, "group_vars"), sources);
+    const readHostFiles = openVariableFolder(join(home, "host_vars"), sources);
+    const folder = playbookDir ?? guessPlaybookFolder(home, sources);
     const playbook = openPlaybookFolder(
         folder,
-        path,
+        home,
         playbookDir === undefined ? new HostSources(sources.root) : sources,
     );
     const unreported = new Set(Object.values({ address: ADDRESS_VARIABLES, ...SSH_VARIABLES, ...variables }).flat());

@@ -40,8 +40,8 @@ function readChildLine(inventory: Inventory, group: Member, line: string, origin
     else inventory.sources.refuse(origin, "this is not the name of a group", { fix: "write one group on each line" });
 }
 
-export function readIniInventory(inventory: Inventory, text: string): void {
-    const { file, sources } = inventory;
+export function readIniInventory(inventory: Inventory, file: string, text: string): void {
+    const { sources } = inventory;
     const defined = new Set(inventory.groups.keys());
     let group = inventory.addGroup("ungrouped", { file });
     let section = "hosts";

@@ -67,7 +67,7 @@ export class Inventory {
     private readonly withChildren = new Set<Member>();
 
     public constructor(
-        public readonly file: string,
+        file: string,
         public readonly sources: HostSources,
     ) {
         this.all = this.addGroup("all", { file });

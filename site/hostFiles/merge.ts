@@ -56,8 +56,11 @@ function readFiles(files: readonly HostFile[], ownKeys: readonly string[], sourc
     for (const [index, file] of files.entries()) {
         const refuse = (message: string, fix: string): number =>
             sources.issues.push(makeIssue("HOST_FILE", `hostFiles[${index}].path`, message, { value: file.path, fix }));
-        if (sources.kindOf(file.path) !== "file") {
-            refuse("there is no such file", `give the path of one file, relative to ${sources.root}`);
+        const kind = sources.kindOf(file.path);
+        if (kind === undefined || (kind === "folder" && file.kind === "hosts")) {
+            const wanted = file.kind === "hosts" ? "one file" : "the inventory's file or folder";
+            const fault = kind === undefined ? "there is no such file" : "this is a folder";
+            refuse(fault, `give the path of ${wanted}, relative to ${sources.root}`);
             continue;
         }
         const faults = sources.issues.length;

@@ -37,15 +37,15 @@ function readDefaults(folder: string, sources: HostSources): Variables {
     return variables;
 }
 
-/** The nearest folder around the inventory that has an `ansible.cfg`, or else the project's. */
-export function guessPlaybookFolder(inventoryFile: string, sources: HostSources): string {
-    for (let folder = dirname(inventoryFile); folder !== dirname(folder); folder = dirname(folder))
+/** The nearest folder from the inventory's upwards that has an `ansible.cfg`, or else the project's. */
+export function guessPlaybookFolder(inventoryFolder: string, sources: HostSources): string {
+    for (let folder = inventoryFolder; folder !== dirname(folder); folder = dirname(folder))
         if (sources.kindOf(join(folder, "ansible.cfg")) === "file") return folder;
     return ".";
 }
 
-export function openPlaybookFolder(folder: string, inventoryFile: string, sources: HostSources): PlaybookFolder {
-    const isReadAlready = resolve(sources.root, folder) === resolve(sources.root, dirname(inventoryFile));
+export function openPlaybookFolder(folder: string, inventoryFolder: string, sources: HostSources): PlaybookFolder {
+    const isReadAlready = resolve(sources.root, folder) === resolve(sources.root, inventoryFolder);
     const open = (name: string): PlaybookFolder["readHostFiles"] =>
         isReadAlready ? () => new Map() : openVariableFolder(join(folder, name), sources);
     return {

@@ -44,7 +44,7 @@ export function readYamlInventory(inventory: Inventory, yaml: YamlFile): void {
 }
 
 /** Links may lead in a circle. */
-const MAX_DEPTH = 8;
+export const MAX_DEPTH = 8;
 
 function listFiles(sources: HostSources, path: string, depth = 0): string[] {
     const kind = sources.kindOf(path);

@@ -18,7 +18,7 @@ const hostFileSchema = z
                 .describe(
                     'An Ansible inventory of machines that already exist. Its groups are `"@NAME"` in a list of hosts.',
                 ),
-            path: nonEmptyText("The file, relative to the project's folder."),
+            path: nonEmptyText("The file or folder, as for `ansible -i`, relative to the project's folder."),
             playbookDir: nonEmptyText(
                 "The folder in which you run Ansible, relative to the project's. Its `group_vars` and `host_vars` are read too, and the user, port and key in its `ansible.cfg`. Default: none.",
             ).optional(),

@@ -353,3 +353,42 @@ test("a group in overrides works like the range of its hosts in the pool", () =>
     };
     expect(plan("@wide", "@rack")).toEqual(plan("w[1-3]", "w[1-2]"));
 });
+
+describe("an inventory that is a folder", () => {
+    const site = { hostFiles: [{ kind: "ansible", path: "inv", variables: { zone: "rack" } }] };
+    const files = {
+        "inv/10-hosts": "[work]\nn1 ansible_host=192.0.2.11\n[all:vars]\nansible_user=early",
+        "inv/20-more/hosts.yml": "work: {hosts: {n2: {ansible_host: 192.0.2.12}}}",
+        "inv/30-login.ini": "[all:vars]\nansible_user=deploy\n[work:vars]\nansible_port=2222",
+        "inv/group_vars/work.yml": "rack: a",
+        "inv/host_vars/n2": "rack: b",
+        "inv/10-hosts.bak": "[work]\nformer",
+        "inv/README.md": "# Our hosts\nAsk Ann first.",
+        "inv/.gitkeep": "",
+    };
+
+    test("is read as Ansible reads it", () => {
+        const ssh = { user: "deploy", port: 2222 };
+        expect(asObject(loadStack(writeProject(files, site)).config)["hosts"]).toEqual({
+            m1,
+            n1: { kind: "bareMetal", address: "192.0.2.11", zone: "a", ssh },
+            n2: { kind: "bareMetal", address: "192.0.2.12", zone: "b", ssh },
+        });
+    });
+
+    test.each([
+        ["", "the file is empty", "restore"],
+        ["[work]\nn3 'open", "a quote is not closed", "close it"],
+        ["plugin: openstack", "dynamic", "ansible-inventory -i inv --list"],
+    ])("names its file with the text %j", (text, message, fix) => {
+        const issues = findIssues(writeProject({ ...files, "inv/15-cloud": text }, site));
+        expect(issues.map((issue) => `${issue.file ?? ""}: ${issue.message}; ${issue.fix ?? ""}`)).toEqual([
+            expect.stringMatching(`inv/15-cloud: .*${message}.*${fix}`),
+        ]);
+    });
+
+    test("is no file of hosts", () => {
+        const issues = findIssues(writeProject(files, { hostFiles: [{ ...plain, path: "inv" }] }));
+        expect(issues).toMatchObject([{ message: "this is a folder" }]);
+    });
+});
