@@ -20,7 +20,6 @@ type LoginConfig = NonNullable<NonNullable<SiteConfig["pages"]>["login"]>;
 const UNIT = "pulumi-mesos-login";
 /** It can claim any name towards the pages, as HAProxy can. No other user may reach the sockets between the two. */
 const USER = "haproxy";
-const STATE_DIR = "/var/lib/pulumi-mesos-login";
 const CLIENT_SECRET = "login-client-secret";
 const COOKIE_SECRET = "login-cookie-secret";
 
@@ -34,8 +33,9 @@ const paths = {
     cookieSecret: `/etc/pulumi-mesos/${COOKIE_SECRET}`,
 };
 
+/** SELinux lets HAProxy use only the sockets in a folder with its own label. */
 export const loginSockets: NonNullable<BalancedPages["login"]> = {
-    proxySocket: `${STATE_DIR}/proxy.sock`,
+    proxySocket: `${HAPROXY_DIR}/proxy.sock`,
     pagesSocket: `${HAPROXY_DIR}/pages.sock`,
 };
 
@@ -165,7 +165,7 @@ export function planLogins({ site, hosts }: PlanContext): HostSpec[] | undefined
             directories: {
                 "/etc/pulumi-mesos": managedDirectory(),
                 "/usr/local/lib/pulumi-mesos": managedDirectory(),
-                [STATE_DIR]: managedDirectory(USER, "0700"),
+                [HAPROXY_DIR]: managedDirectory(USER),
             },
             files,
             units: { [`${UNIT}.service`]: enabledUnit(Object.keys(files)) },
