@@ -55,8 +55,10 @@ class ImageRepository:
         if authorization:
             # Registries redirect to object stores, which must not get the login.
             request.add_unredirected_header("Authorization", authorization)
+        # A web proxy would read a login that travels in plain text.
+        proxies = urllib.request.ProxyHandler({} if authorization and request.type == "http" else None)
         try:
-            return urllib.request.urlopen(request, timeout=self.timeout_sec)
+            return urllib.request.build_opener(proxies).open(request, timeout=self.timeout_sec)
         except urllib.error.HTTPError as refusal:
             return refusal
 

@@ -204,7 +204,9 @@ def open_url(url, proxy=None):
     request = urllib.request.Request(parts._replace(netloc=server).geturl(), headers={"User-Agent": "pulumi-mesos"})
     if login:
         request.add_unredirected_header("Authorization", b"Basic " + base64.b64encode(urllib.parse.unquote_to_bytes(login)))
-    proxies = urllib.request.ProxyHandler({parts.scheme: proxy} if proxy else None)
+    # A web proxy would read a login that travels in plain text.
+    is_direct = login and parts.scheme == "http"
+    proxies = urllib.request.ProxyHandler({} if is_direct else {parts.scheme: proxy} if proxy else None)
     try:
         return urllib.request.build_opener(proxies).open(request, timeout=60)
     except OSError as error:
@@ -224,7 +226,7 @@ def download_key(url):
     """Through apt's proxy, and else without it: a mere cache of packages refuses HTTPS."""
     import urllib.parse
     host = urllib.parse.urlsplit(url).hostname
-    proxy = apt_proxy(host) if host and shutil.which("apt-config") else None
+    proxy = apt_proxy(host) if host and shutil.which("apt-config") and not re.match("http://[^/]*@", url) else None
     errors = []
     for way in [proxy, None] if proxy else [None]:
         try:

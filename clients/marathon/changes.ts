@@ -139,6 +139,6 @@ export class ChangeSender {
         // curl asks for the password.
         const login = username === undefined ? "" : ` -u ${quoteForShell(username)}`;
         const authority = ca === undefined ? "" : " --cacert authorities.pem";
-        return `curl -X DELETE${login}${authority} '${this.http.resolveUrl(`/v2/deployments/${deploymentId}?force=true`)}'`;
+        return `curl --noproxy '*' -X DELETE${login}${authority} '${this.http.resolveUrl(`/v2/deployments/${deploymentId}?force=true`)}'`;
     }
 }

@@ -48,7 +48,9 @@ async function findLeader(part: HostPart, members: readonly Member[]): Promise<M
         return state !== undefined && "leads" in state && state.leads;
     });
     if (leader !== undefined) return leader;
-    const errors = [...states.values()].flatMap((state) => ("error" in state ? [`\n  ${state.error}`] : []));
+    const errors = [...states.values()]
+        .flatMap((state) => ("error" in state ? state.error : (state.failedRequests ?? [])))
+        .map((error) => `\n  ${error}`);
     throw new UserError(`${partTitles[part]}: no host leads, so no complete copy can be made${errors.join("")}`);
 }
 

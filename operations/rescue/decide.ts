@@ -10,6 +10,8 @@ export type HostState =
           readonly hasData: boolean;
           /** Id of the copy that an interrupted restore has installed, else "". */
           readonly restored: string;
+          /** Why its master could not be asked whether it leads. @default - it has answered */
+          readonly failedRequests?: readonly string[];
       }
     | { readonly error: string };
 

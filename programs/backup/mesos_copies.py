@@ -189,6 +189,10 @@ def copy_zookeeper(settings, copy):
 # ------------------------------------------------------------------------------------------------ the masters' registry
 
 
+# Why requests have failed, the latest last.
+failed_requests = []
+
+
 def get_json(url, login=None, authorities=None):
     """None without a valid answer. `authorities` is a file with the certificates that an https server's must be signed by."""
     request = urllib.request.Request(url)
@@ -196,9 +200,12 @@ def get_json(url, login=None, authorities=None):
         request.add_header("Authorization", "Basic " + base64.b64encode(login.encode()).decode())
     try:
         context = ssl.create_default_context(cafile=authorities) if authorities else None
-        with urllib.request.urlopen(request, timeout=5, context=context) as answer:
+        # The host's web proxy may not reach the site, and must not see the password.
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
+        with opener.open(request, timeout=5) as answer:
             return json.load(answer)
-    except (urllib.error.URLError, OSError, ValueError):
+    except (urllib.error.URLError, OSError, ValueError) as error:
+        failed_requests.append(f"{url}: {error}")
         return None
 
 

@@ -35,7 +35,7 @@ import tempfile
 import time
 
 import mesos_holds
-from mesos_copies import UNITS, Refused, ask_master, data_folders, has_data, is_active, is_leader, list_data, list_files, list_names, pack, select_zookeeper_files, write_sparse
+from mesos_copies import UNITS, Refused, ask_master, data_folders, failed_requests, has_data, is_active, is_leader, list_data, list_files, list_names, pack, select_zookeeper_files, write_sparse
 
 MARKERS = "/var/lib/pulumi-mesos/restored"
 # In memory: it disappears when the host restarts, at the latest.
@@ -61,6 +61,7 @@ def inspect(settings):
         "active": is_active(UNITS[settings["part"]]),
         "hasData": has_data(settings),
         "restored": read_marker(settings),
+        **({"failedRequests": failed_requests} if failed_requests else {}),
     }))
 
 

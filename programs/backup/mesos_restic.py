@@ -17,7 +17,7 @@ from typing import Any, Dict, List, Optional, Sequence, Tuple
 
 from mesos_copies import write_sparse
 from mesos_ssh import PROGRAM
-from mesos_stores import StoreError, is_full, open_store
+from mesos_stores import StoreError, is_full, open_store, use_proxies_of_timers
 
 Json = Dict[str, Any]
 
@@ -69,8 +69,10 @@ class Repository:
         self.settings = settings
         self.location = f"{set_location(settings)}/{host}"
         self.version = read_version()
-        self.environment = dict(os.environ, RESTIC_PASSWORD_FILE=settings["passwordFile"], RESTIC_CACHE_DIR=CACHE)
         url = urllib.parse.urlsplit(self.location)
+        if url.scheme == "s3":
+            use_proxies_of_timers()
+        self.environment = dict(os.environ, RESTIC_PASSWORD_FILE=settings["passwordFile"], RESTIC_CACHE_DIR=CACHE)
         if url.scheme == "ssh":
             command = " ".join([PROGRAM, "-o", "ServerAliveInterval=30", *open_store(settings).login, "-s", "sftp"])
             self.options = ["-r", f"sftp:{url.hostname}:{url.path}", "-o", f"sftp.command={command}"]

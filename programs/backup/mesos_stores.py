@@ -175,6 +175,18 @@ class SftpStore(SshStore):
         self.run(f"-rm {self.quote(folder)}/*\nrmdir {self.quote(folder)}\n")
 
 
+def use_proxies_of_timers() -> None:
+    """A login has the web proxy of /etc/environment, and a timer does not. A restore must take the way by which the backups were stored."""
+    # systemd sets this for its units.
+    if "INVOCATION_ID" in os.environ:
+        return
+    for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
+        del os.environ[name]
+    with contextlib.suppress(OSError, subprocess.CalledProcessError):
+        text = subprocess.check_output(["systemctl", "show-environment"], stderr=subprocess.DEVNULL).decode(errors="replace")
+        os.environ.update(re.findall(r"(?im)^(\w+_proxy)=(?:\$')?(.*?)'?$", text))
+
+
 class S3Store:
     """A folder in a bucket. S3 cannot rename, so a backup is complete when its manifest exists: that is written last and removed first."""
 
@@ -184,6 +196,7 @@ class S3Store:
         import botocore.config  # pylint: disable=import-outside-toplevel
         import botocore.exceptions  # pylint: disable=import-outside-toplevel
 
+        use_proxies_of_timers()
         parsed = urllib.parse.urlsplit(url)
         self.bucket = parsed.hostname
         self.prefix = parsed.path.strip("/") + "/" if parsed.path.strip("/") else ""

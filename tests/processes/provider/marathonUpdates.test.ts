@@ -238,7 +238,7 @@ describe("an app with an unfinished deployment", () => {
     test("of somebody else is waited for, and never ended", async () => {
         const corrected = await check(good);
         await expect(app.update(ID, stuck, corrected, false, contextOf())).rejects.toThrow(
-            /locked by deployment \S+; nothing was changed\n.*\n +curl -X DELETE 'http:\S+\?force=true'$/,
+            /locked by deployment \S+; nothing was changed\n.*\n +curl --noproxy '\*' -X DELETE 'http:\S+\?force=true'$/,
         );
         expect(fake.changes.join()).not.toContain("force=true");
     });

@@ -287,7 +287,7 @@ describe("locks and leaders", () => {
         await lockApp();
         const next = await checked(app, inputs({ ...web, cmd: "v2" }), good);
         await expect(app.update("/shop/web", good, next, false, context)).rejects.toThrow(
-            /locked by deployment ([0-9a-f-]{36}); nothing was changed\n {2}fix: .*\n +curl -X DELETE 'http:\S+\/v2\/deployments\/\1\?force=true'/,
+            /locked by deployment ([0-9a-f-]{36}); nothing was changed\n {2}fix: .*\n +curl --noproxy '\*' -X DELETE 'http:\S+\/v2\/deployments\/\1\?force=true'/,
         );
     });
 

@@ -1,6 +1,7 @@
 /** Sends a run's files to the store, and reads the store's verdict. Waits while the store is unavailable. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { requestText } from "../../../clients/http/request";
 import { setTimeout as sleep } from "node:timers/promises";
 import { runCommand } from "../../../programs/service/command";
 import { sign, SIGNATURE_HEADER } from "./logins";
@@ -70,15 +71,13 @@ export class StoreClient {
         for (let attempt = 0; !this.signal.aborted && Date.now() < deadline; attempt++) {
             const headers = { [SIGNATURE_HEADER]: sign(readFileSync(passwordFile, "utf8"), body) };
             try {
-                const answer = await fetch(`${url}${path}`, {
-                    method: "POST",
-                    headers,
-                    body,
-                    signal: AbortSignal.timeout(30_000),
-                });
-                const text = await answer.text();
-                if (answer.status === 200) return JSON.parse(text);
-                if (![202, 403, 503].includes(answer.status)) return undefined;
+                const { response, text } = await requestText(
+                    `${url}${path}`,
+                    { method: "POST", headers, body },
+                    30_000,
+                );
+                if (response.statusCode === 200) return JSON.parse(text);
+                if (![202, 403, 503].includes(response.statusCode ?? 0)) return undefined;
             } catch {
                 // The store is unavailable: try again.
             }
@@ -127,10 +126,9 @@ export class StoreClient {
 
     private async readRecord(): Promise<RunRecord | "undecided" | "unreachable"> {
         try {
-            const answer = await fetch(`${this.build.store.url}/results/${this.run}/run.json`, {
-                signal: AbortSignal.timeout(10_000),
-            });
-            const record = answer.ok ? ((await answer.json()) as RunRecord) : undefined;
+            const url = `${this.build.store.url}/results/${this.run}/run.json`;
+            const { response, text } = await requestText(url, { headers: {} }, 10_000);
+            const record = response.statusCode === 200 ? (JSON.parse(text) as RunRecord) : undefined;
             return record === undefined || record.state === "running" ? "undecided" : record;
         } catch {
             return "unreachable";

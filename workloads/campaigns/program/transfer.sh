@@ -25,6 +25,8 @@ _curl() {
     shift 2
     [ ! -d "$_authorities" ] || set -- --capath "$_authorities" "$@"
     [ -z "${X509_USER_PROXY:-}" ] || set -- --cert "$X509_USER_PROXY" "$@"
+    # A web proxy would read a token that travels in plain text.
+    case $_config_url in [hH][tT][tT][pP]:*) [ -z "$_config_token" ] || set -- --noproxy '*' "$@" ;; esac
     {
         printf 'url = %s\n' "$_config_url"
         [ -z "$_config_token" ] || printf 'header = "Authorization: Bearer %s"\n' "$(tr -d '[:space:]' <"$_config_token")"

@@ -1,6 +1,7 @@
 /** Submits sessions to the framework: as the plug-in that `dds-submit -r mesos` starts, or from the command line. */
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { requestText } from "../../../clients/http/request";
 import { messageOf } from "../../../programs/service/process";
 import { createRequest, parseSubmitFile, type SubmitFile } from "./submissions";
 import { findServerInfo } from "./userDefaults";
@@ -13,17 +14,15 @@ const TIMEOUT_MS = 30_000;
 
 /** @returns the number that ends the submission */
 async function postSubmission({ rest }: SubmitFile, request: object): Promise<number> {
-    const response = await fetch(`http://${rest}/dds-submit`, {
-        method: "POST",
-        headers: { "Content-Type": "application/json" },
-        body: JSON.stringify(request),
-        signal: AbortSignal.timeout(TIMEOUT_MS),
-    }).catch((error: unknown) => {
-        throw new Error(`cannot reach the framework at ${rest}: ${String((error as Error).cause ?? error)}`);
-    });
-    const answer = (await response.json().catch(() => ({}))) as { Id?: number; Error?: string };
-    if (!response.ok || answer.Id === undefined) {
-        throw new Error(`the framework at ${rest} refuses: ${answer.Error ?? `status ${response.status}`}`);
+    const post = { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(request) };
+    const { response, text } = await requestText(`http://${rest}/dds-submit`, post, TIMEOUT_MS).catch(
+        (error: unknown) => {
+            throw new Error(`cannot reach the framework at ${rest}: ${messageOf(error)}`);
+        },
+    );
+    const answer = (text.startsWith("{") ? JSON.parse(text) : {}) as { Id?: number; Error?: string };
+    if (answer.Id === undefined) {
+        throw new Error(`the framework at ${rest} refuses: ${answer.Error ?? `status ${String(response.statusCode)}`}`);
     }
     return answer.Id;
 }

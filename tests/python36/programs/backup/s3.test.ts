@@ -1,7 +1,7 @@
 /** Backups in an S3-compatible store: the administrator's machine and the hosts can read and remove each other's. */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { createServer, request as httpRequest } from "node:http";
+import { createServer, type IncomingMessage, request as httpRequest } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { openStore } from "../../../../clients/backups/store";
@@ -72,12 +72,12 @@ test("each side reads and removes the backups of the other", async () => {
     expect(existsSync(join(s3.folder, "alpha", "alpha-one"))).toBe(false);
 });
 
-test("a store that requires Content-MD5 for bulk requests is cleaned, too", async () => {
-    // MinIO, ECS and older Swift answer so. The signature covers the host, which stays the same.
-    const proxy = createServer((request, response) => {
+/** The store, but with errors for some requests. The signature covers the host, which stays the same. */
+const createRefusingStore = (findError: (request: IncomingMessage) => string | false) =>
+    createServer((request, response) => {
         const { method = "", url = "", headers } = request;
-        if (method === "POST" && headers["content-md5"] === undefined)
-            return void response.writeHead(400).end("<Error><Code>MissingContentMD5</Code></Error>");
+        const code = findError(request);
+        if (code !== false) return void response.writeHead(400).end(`<Error><Code>${code}</Code></Error>`);
         const { hostname, port } = new URL(s3.endpoint);
         const forwarded = httpRequest({ hostname, port, method, path: url, headers }, (answer) => {
             response.writeHead(answer.statusCode ?? 500, answer.headers);
@@ -85,6 +85,12 @@ test("a store that requires Content-MD5 for bulk requests is cleaned, too", asyn
         });
         request.pipe(forwarded);
     });
+
+test("a store that requires Content-MD5 for bulk requests is cleaned, too", async () => {
+    // MinIO, ECS and older Swift answer so.
+    const proxy = createRefusingStore(
+        ({ method, headers }) => method === "POST" && headers["content-md5"] === undefined && "MissingContentMD5",
+    );
     const store = openStore(TO, "/", { ...s3, region, endpoint: await startServer(proxy) });
     await store.publishFolder("alpha-old", files);
     await store.removeFolder("alpha-old");
@@ -123,18 +129,20 @@ test("an unfinished backup is not listed", async () => {
 });
 
 test("a backup that fails leaves nothing, and the next one removes what a killed one has left", async () => {
-    const store = openAsAdministrator();
+    const proxy = createRefusingStore(({ url = "" }) => url.includes("large.age") && "QuotaExceeded");
+    const endpoint = await startServer(proxy);
+    const store = openStore(TO, "/", { ...s3, region, endpoint });
     const [killed, whole] = ["alpha-20200101T000000Z", "alpha-20200102T000000Z"];
     const underWay = `alpha-${new Date().toISOString().replace(/[-:]|\.\d+/g, "")}`;
     await store.publishFolder(whole, files);
     for (const name of [underWay, killed]) await store.publishFolder(name, { "registry.age": files["registry.age"] });
-    // The store refuses such a long key.
-    const refused = "x".repeat(2000);
-    const failing = store.publishFolder("alpha-20200103T000000Z", { ...files, [refused]: Buffer.from("x") });
-    await expect(failing).rejects.toThrow("write");
-    await runOnHost(`store.publish("alpha-timer", {"registry.age": b"x", "${refused}": b"x"})`);
+    const failing = store.publishFolder("alpha-20200103T000000Z", { ...files, "large.age": Buffer.from("x") });
+    await expect(failing).rejects.toThrow("QuotaExceeded");
+    const publish = 'store.publish("alpha-timer", {"registry.age": b"x", "large.age": b"x"})';
+    expect(await runOnHost(publish, s3.secretKey, endpoint)).toContain("QuotaExceeded");
     expect(await runOnHost("sorted({key.partition('/')[0] for key in store.keys()})")).toEqual([whole, underWay]);
     for (const name of [whole, underWay]) await store.removeFolder(name);
+    await stopServer(proxy);
 });
 
 test("errors contain the message of the store", async () => {

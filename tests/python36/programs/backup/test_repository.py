@@ -138,7 +138,8 @@ def test_a_repository_whose_creation_was_interrupted_is_empty_and_is_created_aga
     assert not host.save("one")["isApart"]
 
 
-def test_the_key_of_a_bucket_is_not_on_the_command_line(site: DataSite) -> None:
+def test_the_key_of_a_bucket_is_not_on_the_command_line(site: DataSite, commands: Commands) -> None:
+    commands.answer("systemctl show-environment", Answer(""))
     write_tree(site.root, {"key.ini": "[default]\naws_access_key_id = id\naws_secret_access_key = 100%secret\n"})
     s3 = {"endpoint": "https://s3.invalid", "region": "r", "keyFile": "key.ini"}
     repository = Repository(site.deploy_one(to="s3://bucket/site/", s3=s3).settings, "bm5")

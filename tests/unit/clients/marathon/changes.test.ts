@@ -106,7 +106,7 @@ test("the suggested command has the user's name, never the password", async () =
     const authenticated = new MarathonClient(user, undefined, { lockMs: 0, retryMs: 1 });
     const refusal: unknown = await authenticated.replace("app", web, "").catch((error: unknown) => error);
     expect(String(refusal)).toContain(
-        `curl -X DELETE -u ops --cacert authorities.pem '${url}v2/deployments/d-1?force=true'`,
+        `curl --noproxy '*' -X DELETE -u ops --cacert authorities.pem '${url}v2/deployments/d-1?force=true'`,
     );
     expect(String(refusal)).not.toContain("geheim");
 });

@@ -166,18 +166,32 @@ describe("backup", () => {
 
     test.each<[string, () => unknown]>([
         ["no host leads", () => findOnHosts({ error: "no route" })],
+        [
+            "Unauthorized",
+            () =>
+                findOnHosts({
+                    leads: false,
+                    active: true,
+                    hasData: true,
+                    restored: "",
+                    failedRequests: ["Unauthorized"],
+                }),
+        ],
         ["cannot verify", () => jest.mocked(packPart).mockRejectedValueOnce(new UserError("cannot verify"))],
         ["has no resources", () => jest.spyOn(stack, "exportState").mockResolvedValue(undefined)],
         ["no key", () => jest.spyOn(stack, "revealState").mockRejectedValue(new UserError("no key"))],
         ["read-only", () => jest.spyOn(store, "checkWritable").mockRejectedValue(new UserError("read-only"))],
         ["does not have the content", () => jest.spyOn(store, "readFile").mockResolvedValue(Buffer.from("zeros"))],
-    ])("that fails with %p removes no older one, and is not recorded for the alerts", async (message, breakIt) => {
-        const names = [await backUp(), await backUp()];
-        jest.mocked(writeHostRecord).mockClear();
-        breakIt();
-        await expect(backUp()).rejects.toThrow(message);
-        expect([[...folders.keys()].slice(0, 2), jest.mocked(writeHostRecord).mock.calls]).toEqual([names, []]);
-    });
+    ])(
+        "that fails with %p leaves the store as it was, and is not recorded for the alerts",
+        async (message, breakIt) => {
+            const names = [await backUp(), await backUp()];
+            jest.mocked(writeHostRecord).mockClear();
+            breakIt();
+            await expect(backUp()).rejects.toThrow(message);
+            expect([[...folders.keys()], jest.mocked(writeHostRecord).mock.calls]).toEqual([names, []]);
+        },
+    );
 
     test("does without the stack's key only if that outlives the stack", async () => {
         writeFileSync(location.file, "encryptionsalt: v1\n");
