@@ -560,7 +560,7 @@ export type SiteDeclaration = {
     } | {
         /** An Ansible inventory of machines that already exist. Its groups are `"@NAME"` in a list of hosts. */
         kind: "ansible";
-        /** The file, relative to the project's folder. */
+        /** The file or folder, as for `ansible -i`, relative to the project's folder. */
         path: string;
         /** The folder in which you run Ansible, relative to the project's. Its `group_vars` and `host_vars` are read too, and the user, port and key in its `ansible.cfg`. Default: none. */
         playbookDir?: string | undefined;
