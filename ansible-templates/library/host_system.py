@@ -104,9 +104,14 @@ def read_haproxy_policy(directory: str, root: str = "") -> Optional[Dict[str, bo
     if read_words(root + "/sys/fs/selinux/enforce") != [["1"]]:
         return None
     boolean = read_words(root + "/sys/fs/selinux/booleans/haproxy_connect_any")
-    if not boolean or os.path.isdir(root + "/var/lib/selinux/targeted/active/modules/400/permissive_haproxy_t"):
+    modules = root + "/var/lib/selinux/targeted/active/modules/400"
+    if not boolean or os.path.isdir(modules + "/permissive_haproxy_t"):
         return None
-    return {"mayUsePorts": boolean[0][0] == "1", "mayReadFiles": ":haproxy_" in read_label(directory)}
+    return {
+        "mayUsePorts": boolean[0][0] == "1",
+        "mayReadFiles": ":haproxy_" in read_label(directory),
+        "mayUseSockets": os.path.isdir(modules + "/pulumi_mesos_haproxy"),
+    }
 
 
 def list_zone_ports(zone: str) -> List[str]:

@@ -52,7 +52,7 @@ export interface SystemState {
     } | null;
     readonly addresses?: HostAddresses;
     /** What an enforcing SELinux allows HAProxy. */
-    readonly haproxyPolicy: { readonly mayUsePorts: boolean; readonly mayReadFiles: boolean } | null;
+    readonly haproxyPolicy: Readonly<Record<"mayUsePorts" | "mayReadFiles" | "mayUseSockets", boolean>> | null;
     /** What a running firewalld opens, e.g. "22/tcp" or "31000-32000/tcp". */
     readonly openPorts: readonly string[] | null;
     /** The same for an active ufw. */

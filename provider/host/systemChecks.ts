@@ -101,16 +101,30 @@ function checkLoopbackName({ service, connection }: HostConfigInputs, { system }
     ];
 }
 
+/** The file's name is that of the module, by which host_system.py finds it. */
+const HAPROXY_MODULE = "/etc/selinux/pulumi_mesos_haproxy.cil";
+const HAPROXY_RULES = [
+    // To the sockets of our programs, which start through /usr/bin/env. It can open only those in a folder with its label.
+    "(allow haproxy_t unconfined_service_t (unix_stream_socket (connectto)))",
+    // Its master runs as root, and creates the socket of the pages in a folder of the user haproxy.
+    "(allow haproxy_t self (capability (dac_override)))",
+];
+
 /** From policy/modules/contrib/rhcs.te of the SELinux policy of Fedora and EL. */
 function checkSeLinux({ system }: Observation): string[] {
-    const { mayUsePorts = true, mayReadFiles = true } = system?.haproxyPolicy ?? {};
+    const { mayUsePorts = true, mayReadFiles = true, mayUseSockets = true } = system?.haproxyPolicy ?? {};
     const label = [
         "dnf install -y policycoreutils-python-utils",
         `semanage fcontext -a -t haproxy_var_lib_t '${HAPROXY_DIR}(/.*)?'`,
         `mkdir -p ${HAPROXY_DIR}`,
         `restorecon -R ${HAPROXY_DIR}`,
     ];
-    const commands = [...(mayUsePorts ? [] : ["setsebool -P haproxy_connect_any 1"]), ...(mayReadFiles ? [] : label)];
+    const install = [`echo '${HAPROXY_RULES.join(" ")}' >${HAPROXY_MODULE}`, `semodule -i ${HAPROXY_MODULE}`];
+    const commands = [
+        ...(mayUsePorts ? [] : ["setsebool -P haproxy_connect_any 1"]),
+        ...(mayReadFiles ? [] : label),
+        ...(mayUseSockets ? [] : install),
+    ];
     if (commands.length === 0) return [];
     return [`SELinux keeps HAProxy from working; run on the host, or in its \`setup\`: ${commands.join(" && ")}`];
 }

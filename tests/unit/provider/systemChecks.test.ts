@@ -96,12 +96,15 @@ test.each<[string, string | null, string | null, boolean, RegExp]>([
 
 test("SELinux: the commands that are still missing", () => {
     const config = planned("loadBalancer");
-    const policy = (mayUsePorts: boolean, mayReadFiles: boolean): string =>
-        said(config, { haproxyPolicy: { mayUsePorts, mayReadFiles } });
+    const policy = (mayUsePorts: boolean, mayReadFiles: boolean, mayUseSockets = true): string =>
+        said(config, { haproxyPolicy: { mayUsePorts, mayReadFiles, mayUseSockets } });
     expect(policy(false, false)).toMatch(
         /^warning: .*setsebool -P haproxy_connect_any 1 && .*semanage fcontext .*restorecon/,
     );
     expect(policy(true, false)).not.toContain("setsebool");
+    expect(policy(true, true, false)).toMatch(
+        /: echo '.*unconfined_service_t .unix_stream_socket .connectto.*' >(\S+\/pulumi_mesos_haproxy\.cil) && semodule -i \1$/,
+    );
     expect(policy(true, true)).toBe("");
 });
 
