@@ -53,7 +53,7 @@ test("a site is the same wherever its hosts are written, also if a program decla
     const recorded = { config: { ...base, hostFiles: [plain] } } as RecordedSite;
     expect(result).toHaveProperty("plan");
     expect(planStackFile(file).result).toEqual(result);
-    expect(planLocation({ stack: "x", file, folder: dirname(file), recorded })).toEqual(result);
+    expect(planLocation({ file, folder: dirname(file), recorded })).toEqual(result);
 });
 
 const INI = `; The whole room

@@ -82,7 +82,7 @@ function createContext(backup: object = {}, plan: object = {}, rehearsal?: objec
 
 const findOnHosts = (m2: HostState) =>
     jest.mocked(inspectMembers).mockResolvedValue(
-        new Map([
+        new Map<string, HostState>([
             ["m1", FOLLOWS],
             ["m2", m2],
         ]),
