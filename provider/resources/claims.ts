@@ -4,7 +4,7 @@ import { asObject, asString, UNKNOWN } from "../../common/json";
 import { nameOf } from "../urn";
 import type { Properties } from "../wire";
 import { refuseUnless, type ResourceType } from "./resource";
-import { listAddresses } from "./serverAccess";
+import { listAddresses } from "./sameWork";
 
 /** What only one resource may have on a server, with the code that a site's check has for the same mistake. */
 interface Claim {
