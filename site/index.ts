@@ -131,7 +131,7 @@ export function planSiteWork(
     site: SiteConfig,
     plan: SitePlan,
     root: string,
-    values: Pick<WorkSources, "config" | "numberText" | "hasSecret" | "program">,
+    values: Pick<WorkSources, "config" | "numberText" | "hasSecret" | "isPartial" | "program">,
     state?: StackState,
 ): { readonly work: WorkPlan; readonly setup: readonly HostSetupPlan[] } | { readonly issues: readonly Issue[] } {
     const apps = readFolders(root, site.apps, "apps");

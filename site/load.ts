@@ -57,6 +57,8 @@ export interface LoadedStack {
     /** Names and ranges of hosts by their groups in these files. */
     readonly hostGroups: ReadonlyMap<string, readonly string[]>;
     readonly values: StackValues;
+    /** It imports an environment of Pulumi ESC, whose values only the engine reads. */
+    readonly hasEnvironment: boolean;
     /** All of `config`, with the defaults of Pulumi.yaml. Secrets are encrypted. */
     readonly settings: JsonObject;
     /**
@@ -79,6 +81,8 @@ export interface StackValues {
      */
     readonly numberText?: (name: string) => string | undefined;
     hasSecret(name: string): boolean;
+    /** What it lacks may come from an environment: it is made up, with a warning. For plans that are only shown. @default false */
+    readonly isPartial?: boolean;
 }
 
 export function hasSecure(value: Json): boolean {
@@ -112,12 +116,26 @@ function readValues(project: string, config: JsonObject, respellings: readonly R
     };
 }
 
-function checkKeys({ positions }: EngineReader, config: JsonObject, project: string, keyOfSite: string): Issue[] {
+interface ReadFile {
+    readonly text: string;
+    readonly reader: EngineReader;
+    readonly config: JsonObject;
+    readonly hasEnvironment: boolean;
+}
+
+function checkKeys(
+    { reader: { positions }, config, hasEnvironment }: ReadFile,
+    project: string,
+    keyOfSite: string,
+): Issue[] {
     const lineOf = (key: string): number => positions.find(config, [key])?.line ?? 1;
     const keys = Object.keys(config);
     if (!keys.includes(keyOfSite)) {
         const similar = keys.find((key) => key.endsWith(":site")) ?? findNearest(siteKey, keys);
-        const fix = similar === undefined ? "see README.md for the shortest one" : `rename ${similar} to ${siteKey}`;
+        const advice = hasEnvironment
+            ? "move it here from the stack's `environment`, which only the engine reads"
+            : "see README.md for the shortest one";
+        const fix = similar === undefined ? advice : `rename ${similar} to ${siteKey}`;
         const issue = makeIssue("SITE_MISSING", `config["${siteKey}"]`, "the stack file declares no site", { fix });
         return [{ ...issue, line: similar === undefined ? undefined : lineOf(similar) }];
     }
@@ -159,13 +177,16 @@ function listWarnings({ respellings, slips, ignoredLine: line }: EngineReader, k
     return warnings;
 }
 
-let lastRead: { readonly text: string; readonly reader: EngineReader; readonly config: JsonObject } | undefined;
+let lastRead: ReadFile | undefined;
 
 /** Several steps of a command load the same file. */
-function readConfig(text: string): NonNullable<typeof lastRead> {
+function readConfig(text: string): ReadFile {
     if (lastRead?.text === text) return lastRead;
     const reader = new EngineReader(normalizeText(text));
-    return (lastRead = { text, reader, config: asObject(asObject(reader.readFile())["config"]) });
+    const { config, environment } = asObject(reader.readFile());
+    // A list of names, or a map with `imports` and `values`.
+    const hasEnvironment = Object.keys(environment ?? {}).length > 0;
+    return (lastRead = { text, reader, config: asObject(config), hasEnvironment });
 }
 
 /**
@@ -182,12 +203,12 @@ export function parseStack(
     root = ".",
     defaults: JsonObject = {},
 ): LoadedStack {
-    const { reader, config } = readConfig(text);
+    const read = readConfig(text);
+    const { reader, config, hasEnvironment } = read;
     const keyOfSite = listConfigKeys("site", project).find((key) => Object.hasOwn(config, key)) ?? siteKey;
     const positionOf = (path: string): Position | undefined =>
         reader.positions.find(config, [keyOfSite, ...parsePath(path)]);
-    const issues =
-        reader.faults.length > 0 ? reader.faults.map(toIssue) : checkKeys(reader, config, project, keyOfSite);
+    const issues = reader.faults.length > 0 ? reader.faults.map(toIssue) : checkKeys(read, project, keyOfSite);
     const merged = mergeSiteFiles(issues.length > 0 ? undefined : config[keyOfSite], root);
     const size = checkConfigSize(config);
     const settings = addDefaults(project, config, defaults);
@@ -199,6 +220,7 @@ export function parseStack(
         hostFiles: merged.texts,
         hostGroups: merged.groups,
         settings,
+        hasEnvironment,
         values: readValues(project, settings, reader.respellings),
         locate: (found, file) =>
             locateIssues(

@@ -92,7 +92,7 @@ function planOrPrintIssues(
         return undefined;
     }
     const { plan, site } = result;
-    const work = planSiteWork(site, plan, root, { ...stack.values, program });
+    const work = planSiteWork(site, plan, root, { ...stack.values, isPartial: stack.hasEnvironment, program });
     if ("work" in work && failure === undefined) {
         const warnings = stack.locate(
             [

@@ -1,6 +1,7 @@
 /** Fills the stack's values into definitions. */
 import { formatCommand } from "../../common/commandText";
 import type { Escape } from "../../common/formats/escapes";
+import type { Issue } from "../../common/issue";
 import { isObject, type Json, type JsonObject } from "../../common/json";
 import type { Findings } from "./finding";
 import {
@@ -23,6 +24,8 @@ export interface StackValues {
     /** The text of a number in the stack file that is written in another way than its value, e.g. 1.10. */
     readonly numberText?: (name: string) => string | undefined;
     hasSecret(name: string): boolean;
+    /** The values that it lacks may come from an environment that was not read. @default false */
+    readonly isPartial?: boolean;
     /** Stands for the secret until it is filled in. */
     secretMark(name: string, escapes: readonly Escape[]): string;
 }
@@ -48,6 +51,23 @@ const mayBeSplit = (reference: Reference, value: string): boolean =>
     reference.escapes[0] === "word" &&
     /^$|^~|[\s$*]/.test(value) &&
     escapeValue(value, reference) !== value;
+
+export const VALUE_UNKNOWN = "VALUE_UNKNOWN";
+
+export const describeUnknown = (kind: string, name: string): string =>
+    `the ${kind} "${name}" is not in the stack file; only a preview can tell whether its \`environment\` has it`;
+
+/**
+ * Leaves out the errors that may be due to a value which was made up. A text for the task concerns only its own field, and any other
+ * value its whole file.
+ * @param warnings with their files, like `issues`
+ */
+export function omitDoubtful(issues: readonly Issue[], warnings: readonly Issue[]): Issue[] {
+    const unknown = warnings.filter(({ code }) => code === VALUE_UNKNOWN);
+    const isDueTo = (issue: Issue, { path, file }: Issue): boolean =>
+        /\/(cmd$|args\(|(env|environment|labels)\/)/.test(path) ? issue.path === path : issue.file === file;
+    return issues.filter((issue) => !unknown.some((value) => isDueTo(issue, value)));
+}
 
 export class ValueFiller {
     public constructor(
@@ -159,7 +179,8 @@ export class ValueFiller {
             kind === "secret"
                 ? `${formatCommand("config set")} --secret ${name}`
                 : `${formatCommand("config set")} ${name} …`;
-        this.findings.refuse("FILE_VALUE_MISSING", source, `the stack has no ${kind} "${name}"`, { fix });
+        if (this.values.isPartial === true) this.findings.warn(VALUE_UNKNOWN, source, describeUnknown(kind, name));
+        else this.findings.refuse("FILE_VALUE_MISSING", source, `the stack has no ${kind} "${name}"`, { fix });
         // Most fields accept this text, so that the error has no consequences.
         return "missing";
     }

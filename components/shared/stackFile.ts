@@ -30,6 +30,7 @@ import { listAllWork } from "../../site/plan/work";
 import type { ProgramWork } from "../../site/programWork";
 import type { SiteDeclaration } from "../../site/schema";
 import { listKeptValues, withKeptValues } from "../../site/upgrade";
+import { findInspector } from "../site/inspector";
 import { findProjectRoot } from "./projectRoot";
 import { type GivenSecrets, isStackSecret, readStackSource, readStackValue, type StackSource } from "./stackConfig";
 import { warnOfIssues } from "./warnings";
@@ -67,6 +68,10 @@ export type PlannedSite = Extract<PlanResult, { plan: unknown }> &
         /** @default - the site is not declared in the stack file */
         readonly source?: StackSource;
     };
+
+/** Only the engine reads the stack's environment, so a verb that runs the program does not have all values. */
+const lacksEnvironment = (): boolean =>
+    findInspector() !== undefined && readStackSource()?.stack.hasEnvironment === true;
 
 /** A secret must not be filled in as plain text. */
 const readPlainValue = (name: string): string | undefined => (isStackSecret(name) ? undefined : readStackValue(name));
@@ -148,6 +153,7 @@ export function readWork({ site, plan, source, secrets, state, locate, addresses
             config: readPlainValue,
             numberText: (source ?? readStackSource())?.stack.values.numberText,
             hasSecret: (name) => secrets.value(name) !== undefined,
+            isPartial: lacksEnvironment(),
             program,
         },
         state,
@@ -190,7 +196,7 @@ export function requireSecrets({ secrets }: SitePlan, work: WorkPlan, present: G
     const missing = [...given, ...work.secrets.filter((name) => !listed.has(name))].filter(
         (name) => present.value(name) === undefined,
     );
-    if (missing.length === 0) return;
+    if (missing.length === 0 || lacksEnvironment()) return;
     const commands = missing.map((name) => {
         const purpose = secrets.find((secret) => secret.name === name)?.purpose;
         return `    ${formatCommand("config set", pulumi.getStack())} --secret ${name}${purpose === undefined ? "" : `  # ${purpose}`}`;

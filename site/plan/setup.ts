@@ -2,6 +2,7 @@
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { referenceFormats, replaceReferences } from "../../clients/definitions/references";
+import { describeUnknown, VALUE_UNKNOWN } from "../../clients/definitions/stackValues";
 import { formatCommand } from "../../common/commandText";
 import { applyEscapes } from "../../common/formats/escapes";
 import { type Issue, makeIssue } from "../../common/issue";
@@ -150,11 +151,10 @@ class StepReader {
                 );
             if (value !== undefined) return applyEscapes(value, escapes);
             const [thing, option] = kind === "secret" ? ["secret", "--secret "] : ["value", ""];
-            this.issues.push(
-                makeIssue("SETUP_VALUE", path, `the stack has no ${thing} "${name}"`, {
-                    fix: `${formatCommand("config set")} ${option}${name}`,
-                }),
-            );
+            const fix = `${formatCommand("config set")} ${option}${name}`;
+            if (this.values.isPartial === true)
+                this.warnings.push(makeIssue(VALUE_UNKNOWN, path, describeUnknown(thing, name)));
+            else this.issues.push(makeIssue("SETUP_VALUE", path, `the stack has no ${thing} "${name}"`, { fix }));
             return "";
         });
     }

@@ -1,5 +1,6 @@
 /** Plans the site's work: apps, pods and jobs from files and programs, quotas, weights, reservations and maintenance windows. */
 import { type Definition, readDefinitions, type SourceFile } from "../../clients/definitions/files";
+import { omitDoubtful } from "../../clients/definitions/stackValues";
 import { demandOfApp, demandOfJob, demandOfPod, dependenciesOf } from "../../clients/marathon/definitions";
 import { type Issue, makeIssue } from "../../common/issue";
 import type { JsonObject } from "../../common/json";
@@ -113,6 +114,8 @@ export interface WorkSources {
     /** See `StackValues`. */
     readonly numberText?: (name: string) => string | undefined;
     hasSecret(name: string): boolean;
+    /** See `StackValues`. */
+    readonly isPartial?: boolean;
     /** @default - nothing is deployed */
     readonly state?: StackState;
 }
@@ -234,6 +237,7 @@ export function planWork(
         config: (name: string) => sources.config(name),
         numberText: (name: string) => sources.numberText?.(name),
         hasSecret: (name: string) => generated.includes(name) || sources.hasSecret(name),
+        isPartial: sources.isPartial,
         secretMark,
     };
     const files = readDefinitions(
@@ -287,7 +291,8 @@ export function planWork(
         ...checkSharedFolder(site),
         ...windowIssues,
     );
-    const issues = locate(omitIdleMisfits(site, report.issues, [...items, ...checkedJobs]));
+    const warnings = locate(report.warnings);
+    const issues = omitDoubtful(locate(omitIdleMisfits(site, report.issues, [...items, ...checkedJobs])), warnings);
     if (issues.length > 0) return { issues };
     const passwords = [site.marathon, site.metronome].flatMap((server) => server?.existing?.passwordSecret ?? []);
     // Workloads list their data themselves.
@@ -325,7 +330,7 @@ export function planWork(
                 .filter(isKnown)
                 .map((image) => files.sources.addPlace(image)),
             secrets: [...new Set([...secretsIn(texts), ...passwords])].sort(),
-            warnings: locate(report.warnings),
+            warnings,
             placeholders: files.sources.locate(files.definitions.flatMap(findDefinitionPlaceholders)),
             backupGaps: checkCoverage(site, listAppData(plan, own, agents)),
             summary: summarizeWork(items, checkedJobs),

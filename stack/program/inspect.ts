@@ -63,6 +63,13 @@ function formatSetting(value: Json): string {
     return typeof plain === "string" ? plain : JSON.stringify(plain, hideSecret);
 }
 
+/** The SDK's own advice would be to set a value that the stack may have. */
+const explainMissingValue = (failure: string | undefined): string | undefined =>
+    failure?.replace(
+        /(Missing required configuration variable .*)[^]*/,
+        "$1\n  fix: only the engine reads the stack's `environment`; read the value with get() and a default, or set it in the stack file",
+    );
+
 /** Folder, variables and arguments are those that Pulumi's language host would use. Secrets travel through the pipe. */
 function runProgram(project: PulumiProject, request: Omit<ProgramRequest, "entry">): Promise<ProgramReport> {
     const { typescript, tsconfig, nodeargs } = asObject(
@@ -110,17 +117,22 @@ export async function inspectProgram(
     const project = findOwnProgram(location.folder);
     if (project === undefined) return { sites: [] };
     const settings = listSettings(location);
+    const { hasEnvironment } = loadProgramStack(location);
     const { sites, resources, failure } = await runProgram(project, {
         project: project.name,
         stack: shortStackName(location.stack),
         config: Object.fromEntries(settings.map(([key, value]) => [key, secrets?.get(key) ?? formatSetting(value)])),
         secretKeys: settings.filter(([, value]) => hasSecure(value)).map(([key]) => key),
+        hasEnvironment,
         state,
     });
     return {
         failure: [...(secrets?.values() ?? [])]
             .filter(Boolean)
-            .reduce((text, secret) => text?.replaceAll(secret, "[secret]"), failure),
+            .reduce(
+                (text, secret) => text?.replaceAll(secret, "[secret]"),
+                hasEnvironment ? explainMissingValue(failure) : failure,
+            ),
         work: sites.find(({ declaration }) => declaration === undefined)?.work,
         sites: sites
             .filter(({ declaration }) => declaration !== undefined)

@@ -10,6 +10,8 @@ export interface ProgramRequest {
     /** By `NAMESPACE:NAME`. */
     readonly config: Readonly<Record<string, string>>;
     readonly secretKeys: readonly string[];
+    /** The secrets that `config` lacks may come from there. */
+    readonly hasEnvironment: boolean;
     /** Its resources have their recorded outputs; those of all others are unknown. */
     readonly state: readonly RecordedResource[];
 }

@@ -5,7 +5,7 @@ import type * as Sdk from "@pulumi/pulumi";
 import type { ReadResourceRequest, RegisterResourceRequest } from "@pulumi/pulumi/proto/resource_pb";
 import type { RecordedResource } from "../../clients/pulumiState";
 import type { Json } from "../../common/json";
-import { type InspectedSite, setInspector } from "../../components/site/inspector";
+import { type InspectedSite, setInspector, UNREAD_SECRET } from "../../components/site/inspector";
 import { withoutStack } from "../../provider/urn";
 import { decodeProperties, valueAt } from "../../provider/wire";
 import { listSiteRecords } from "../../site/deployed/record";
@@ -95,6 +95,15 @@ async function installMocks({ runtime }: typeof Sdk, { project, stack, state }: 
     Object.assign(getStore(), { supportsTransforms: true, supportsInvokeTransforms: true });
 }
 
+/** Treats a secret that the stack file lacks like one that was not decrypted. */
+function makeUpSecrets(sdk: typeof Sdk): void {
+    Object.assign(sdk.Config.prototype, {
+        requireSecret(this: Sdk.Config, key: string) {
+            return this.getSecret(key) ?? sdk.secret(UNREAD_SECRET);
+        },
+    });
+}
+
 let hasReported = false;
 
 function sendReport(failure?: string): void {
@@ -118,6 +127,7 @@ async function runProgram(request: ProgramRequest): Promise<void> {
     const sdk = load("@pulumi/pulumi") as typeof Sdk;
     await installMocks(sdk, request);
     sdk.runtime.setAllConfig({ ...request.config }, [...request.secretKeys]);
+    if (request.hasEnvironment) makeUpSecrets(sdk);
     const recorded = new Map(
         listSiteRecords(request.state).map(({ name, declaration = "{}" }) => [name, JSON.parse(declaration) as Json]),
     );

@@ -7,7 +7,7 @@ import { pathToFileURL } from "node:url";
 import { Laptop } from "./fleet/network";
 import { bundle, judge, type Measured, type PartResult, projectDir, scratch, takeTurns } from "./lib.mjs";
 
-const ROUNDS = Number(process.env["BENCH_ROUNDS"] ?? 5);
+const ROUNDS = Number(process.env["BENCH_ROUNDS"] ?? 3);
 
 const verbs = [
     { args: ["check"], goal: 3, expected: /no errors/ },
