@@ -223,13 +223,14 @@ function assignDistributions(site: SiteConfig, hosts: Map<string, Host>): void {
 
 const MAX_SAMPLED_NAMES = 100;
 
-/** One registered name for each entry of `hosts` with agents: the others of a range are resolved alike. Of many entries, one for each domain. */
+/** The first of the agents' names that differ only in their numbers, because these are resolved alike. Of many, one for each domain. */
 export function sampleAgentNames(site: SiteConfig, hosts: ReadonlyMap<string, Host>): string[] {
     const agents = Object.values(site.pools).flatMap((pool) => resolveHosts(pool.hosts, hosts));
-    const names = [...new Map(agents.reverse().map(({ path, hostname }) => [path, hostname])).values()].sort();
-    if (names.length <= MAX_SAMPLED_NAMES) return names;
-    const byDomain = new Map(names.reverse().map((name) => [name.replace(/^[^.]*|\d+/g, ""), name]));
-    return [...byDomain.values()].sort();
+    const lastFirst = agents.map(({ hostname }) => hostname).reverse();
+    const sample = (ignored: RegExp): string[] =>
+        [...new Map(lastFirst.map((name) => [name.replace(ignored, ""), name])).values()].sort();
+    const names = sample(/\d+/g);
+    return names.length <= MAX_SAMPLED_NAMES ? names : sample(/^[^.]*|\d+/g);
 }
 
 function checkRanges(range: string, entry: HostConfigEntry, path: string): Issue[] {
