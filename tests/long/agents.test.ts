@@ -15,9 +15,12 @@ import { DIARY, diary, expectUninterrupted, Framework, tearDownFrameworks } from
 import { addressOf, AGENTS, invocations, lab, on, tryOn } from "../e2e/support/hosts";
 import { healthy } from "../e2e/support/site";
 import { declare, preview, pulumi, type Site, up } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually } from "../e2e/support/steps";
 import { balanced, balancersServe, underLoad, writeWeb } from "../e2e/support/web";
 import { type App, askMarathon, declareServices, marathonPassword, type Task } from "../e2e/support/work";
+
+startFrom(asProgram());
 
 const GUEST = "bm7";
 

@@ -25,7 +25,10 @@ import { copyDir } from "../e2e/support/places";
 import { run } from "../e2e/support/processes";
 import { healthy } from "../e2e/support/site";
 import { declare, forgetOutputs, NOW, preview, startPulumi, up } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually, pause, tell } from "../e2e/support/steps";
+
+startFrom(asProgram());
 
 const HISTOGRAM = Array.from({ length: FILE_COUNT }, (_, bin) => 100 + bin);
 const ANALYSIS = `

@@ -2,6 +2,7 @@
 import { lab, on, QUORUM } from "../e2e/support/hosts";
 import { BALANCERS, NEW_AGENT, writeApp } from "../e2e/support/redundantSite";
 import { failingUp, outputs, type Site, startUp, up } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { mustVerb, tryVerb } from "../e2e/support/verbs";
 import { appNow, SERVERS } from "../e2e/support/work";
 import {
@@ -16,6 +17,8 @@ import {
     waitForVersion,
     writeNextVersion,
 } from "./availability/site";
+
+startFrom(asProgram());
 
 const setFields = (site: Site, section: string, fields: object) => Object.assign(site[section] as object, fields);
 

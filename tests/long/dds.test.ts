@@ -20,7 +20,10 @@ import { addressOf, AGENTS, on, QUORUM, tryOn } from "../e2e/support/hosts";
 import { ROOT } from "../e2e/support/places";
 import { must } from "../e2e/support/processes";
 import { declare, exportState, NOW, outputs, preview, startPulumi, startUp, up } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually, pause } from "../e2e/support/steps";
+
+startFrom(asProgram());
 
 let id = "";
 

@@ -5,9 +5,12 @@ import { addBuilds, awaitMirror, built, placeUpstream, STORE, storeStatus, UPSTR
 import { addressOf, AGENTS, lab, on, powerOn, QUORUM } from "../e2e/support/hosts";
 import { setUpStore } from "../e2e/support/shop";
 import { declare, preview, type Site, up, upAtOnce } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually } from "../e2e/support/steps";
 import { mustVerb, tryVerb } from "../e2e/support/verbs";
 import { addWork, campaign, leader, MANAGERS, workersOf } from "../e2e/support/workqueue";
+
+startFrom(asProgram());
 
 const PUBLISHER = QUORUM[1];
 const USER_HOST = AGENTS[0];

@@ -12,7 +12,9 @@ import { must } from "../e2e/support/processes";
 import { expectRolled } from "../e2e/support/rolled";
 import { healthy } from "../e2e/support/site";
 import { declare, destroy, failingUp, preview, type Site, up } from "../e2e/support/stack";
-import { resetLab } from "../e2e/support/startingPoints";
+import { asProgram, resetLab, startFrom } from "../e2e/support/startingPoints";
+
+startFrom(asProgram());
 
 afterEach(tearDownFrameworks);
 

@@ -5,9 +5,11 @@ import { DAY_SEC, setPluginClockBack } from "../e2e/support/pastClock";
 import { keyFile, setUpBackups } from "../e2e/support/rebuild";
 import { healthy } from "../e2e/support/site";
 import { declare, up, upWith } from "../e2e/support/stack";
-import { resetLab } from "../e2e/support/startingPoints";
+import { asProgram, resetLab, startFrom } from "../e2e/support/startingPoints";
 import { eventually } from "../e2e/support/steps";
 import { mustVerb, tryVerb } from "../e2e/support/verbs";
+
+startFrom(asProgram());
 
 /** Long enough for the rollout that installs the certificates, and for a backup. */
 const LIFE_SEC = 300;

@@ -8,6 +8,9 @@ import { copyDir, ROOT } from "../e2e/support/places";
 import { must, type Result, run } from "../e2e/support/processes";
 import { healthy } from "../e2e/support/site";
 import { NOW, preview, pulumi } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
+
+startFrom(asProgram());
 
 const [AGENT] = AGENTS;
 const CREDENTIALS = "/etc/mesos/agent-credential.json";
@@ -74,6 +77,6 @@ test("a state that has recorded damage is not exported", async () => {
     await on(AGENT, "echo MESOS_GC_DELAY=1hrs >>/etc/mesos/agent.env");
     expect(await pulumi(["refresh", ...NOW])).toMatchObject({ code: 0 });
     const { code, text } = await exportSite();
-    expect(text).toContain(`differs from its declaration in agent-${AGENT}`);
+    expect(text).toContain(`differs from its declaration in lab:agent-${AGENT}`);
     expect(code).toBe(1);
 });

@@ -4,6 +4,7 @@ import { addressOf, AGENTS, lab, powerOn, QUORUM } from "../e2e/support/hosts";
 import { NEW_AGENT, readLastRun } from "../e2e/support/redundantSite";
 import { healthy } from "../e2e/support/site";
 import { upWith } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually, pause, tell } from "../e2e/support/steps";
 import { mustVerb } from "../e2e/support/verbs";
 import { countRuns } from "../support/searches";
@@ -19,6 +20,8 @@ import {
     waitUntil,
     writeNextVersion,
 } from "./availability/site";
+
+startFrom(asProgram());
 
 /** The app `web` gets a new version at once. The app `steady` shows when Marathon replaces instances by itself. */
 async function expectSurvival(

@@ -6,10 +6,13 @@ import { Registry, setLogin } from "../e2e/support/registry";
 import { secretsIn } from "../e2e/support/secrets";
 import { healthy } from "../e2e/support/site";
 import { exportState, failingUp, preview, type Site, up } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually, pause } from "../e2e/support/steps";
 import { mustVerb, tryVerb } from "../e2e/support/verbs";
 import { balanced } from "../e2e/support/web";
 import { declareServices, FIRST, removeDefinition, write } from "../e2e/support/work";
+
+startFrom(asProgram());
 
 const PASSWORD = 'pass w/rd?of+the"registry';
 const LOGIN = `builder:${PASSWORD}`;

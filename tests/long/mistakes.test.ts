@@ -10,6 +10,7 @@ import { run } from "../e2e/support/processes";
 import { Registry } from "../e2e/support/registry";
 import { healthy } from "../e2e/support/site";
 import { failingUp, type Pool, refusedPreview, type Site, up } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually } from "../e2e/support/steps";
 import { listRunning, mustVerb } from "../e2e/support/verbs";
 import {
@@ -22,6 +23,8 @@ import {
     runningTasks,
     write,
 } from "../e2e/support/work";
+
+startFrom(asProgram());
 
 /** A failed deployment is not rolled back, so the next run has to repair it. */
 const declareWork = (change: (site: Site) => unknown = () => undefined, timeoutSec?: number): void =>
@@ -236,7 +239,7 @@ describe("agents that cannot do their job", () => {
                 /has registered, but a test task with the containerizer mesos ended with TASK_FAILED.*the end of its stderr/s,
             );
             expect(text).toContain(`${SECOND}: not changed`);
-            expect(text).not.toMatch(/MarathonApp late creat/);
+            expect(text).not.toMatch(/MarathonApp \S*late creat/);
         }
         expect(await invocation(SECOND, "mesos-agent")).toBe(untouched);
         removeDefinition("apps", "late");

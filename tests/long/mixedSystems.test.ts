@@ -17,8 +17,11 @@ import {
 } from "../e2e/support/releases";
 import { forgetStack, succeeds } from "../e2e/support/rescue";
 import { declare, destroy, failingUp, preview, type Site, up } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually } from "../e2e/support/steps";
 import { expectWatched, writeWeb } from "../e2e/support/web";
+
+startFrom(asProgram());
 
 const [DEBIAN12] = QUORUM;
 const [DEBIAN13, UBUNTU20, UBUNTU24, EL8, EL9, EL10] = [7, 8, 9, 10, 11, 12].map((n) => `${PREFIX}${n}`) as [

@@ -4,9 +4,12 @@ import { DIARY, Framework } from "../e2e/support/framework";
 import { addressOf, AGENTS, HOSTS, invocations, on, QUORUM } from "../e2e/support/hosts";
 import { healthy } from "../e2e/support/site";
 import { type Site, up } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually, tell } from "../e2e/support/steps";
 import { balanced, balancersServe, writeWeb } from "../e2e/support/web";
 import { changeMarathon, declareServices, marathonPassword, METRONOME_HOST, SERVERS, write } from "../e2e/support/work";
+
+startFrom(asProgram());
 
 const [M1, M2, M3] = QUORUM;
 const [A1, A2] = AGENTS;

@@ -4,9 +4,12 @@ import type { Status } from "../../workloads/campaigns/program/api";
 import { addressOf, AGENTS, lab, on, powerOn, QUORUM, tryOn } from "../e2e/support/hosts";
 import { setUpStore } from "../e2e/support/shop";
 import { declare, failingUp, preview, refusedPreview, up, upAtOnce } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually } from "../e2e/support/steps";
 import { mustVerb, tryVerb } from "../e2e/support/verbs";
 import { addWork } from "../e2e/support/workqueue";
+
+startFrom(asProgram());
 
 const [FIRST, SECOND, THIRD] = AGENTS;
 const UNIT = "mesos-campaign-production-pilot";

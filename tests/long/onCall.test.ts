@@ -6,10 +6,13 @@ import { AGENTS, lab, on, powerOn, QUORUM } from "../e2e/support/hosts";
 import { healthy } from "../e2e/support/site";
 import { siteFetch } from "../e2e/support/siteFetch";
 import { preview, up } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually } from "../e2e/support/steps";
 import { listRunning, mustVerb, startVerb, tryVerb } from "../e2e/support/verbs";
 import { balanced, balancersServe, underLoad, watched, writeWeb } from "../e2e/support/web";
 import { declareServices, marathonPassword, write } from "../e2e/support/work";
+
+startFrom(asProgram());
 
 const [, , PINNED] = AGENTS;
 const [, , MANAGER] = QUORUM;

@@ -7,13 +7,13 @@ import { copyDir, LAB } from "../e2e/support/places";
 import { processesLike } from "../e2e/support/processes";
 import { healthy } from "../e2e/support/site";
 import { exportState, forgetOutputs, startUp, type StateResource, up } from "../e2e/support/stack";
-import { SERVING_SITE, startFrom } from "../e2e/support/startingPoints";
+import { asProgram, SERVING_SITE, startFrom } from "../e2e/support/startingPoints";
 import { eventually, tell } from "../e2e/support/steps";
 import { tryVerb } from "../e2e/support/verbs";
 import { declareServing } from "../e2e/support/versions";
 import { appNow, write } from "../e2e/support/work";
 
-startFrom(SERVING_SITE);
+startFrom(asProgram(SERVING_SITE));
 
 /** Lost agents are noticed within seconds, not within the 75 that a real site gives a cable. */
 const declareImpatient = (): void =>

@@ -6,8 +6,11 @@ import { History } from "../e2e/support/history";
 import { AGENTS, HOSTS, lab, on, powerOn, QUORUM, tryOn } from "../e2e/support/hosts";
 import { healthy } from "../e2e/support/site";
 import { declare, failingUp, up } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually } from "../e2e/support/steps";
 import { tryVerb } from "../e2e/support/verbs";
+
+startFrom(asProgram());
 
 const [FIRST, SECOND, THIRD] = AGENTS;
 const site = new ChangingSite();

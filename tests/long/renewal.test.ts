@@ -13,6 +13,7 @@ import { expectRolled } from "../e2e/support/rolled";
 import { allSecrets, listChangedSecrets, secretsIn } from "../e2e/support/secrets";
 import { healthy } from "../e2e/support/site";
 import { exportState, forgetOutputs, preview, up } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually, tell } from "../e2e/support/steps";
 import {
     declareServices,
@@ -24,6 +25,8 @@ import {
 } from "../e2e/support/work";
 import { balanced, balancersServe, expectWatched, underLoad, watched, writeWeb } from "../e2e/support/web";
 import { testExecutorKey } from "./renewal/executorKey";
+
+startFrom(asProgram());
 
 const PARTS = ["/mesos", "/marathon", "/metronome"] as const;
 

@@ -10,9 +10,12 @@ import { interruptUp } from "../e2e/support/interrupt";
 import { FAILOVER_SEC, healthy } from "../e2e/support/site";
 import { siteFetch } from "../e2e/support/siteFetch";
 import { declare, destroy, failingUp, refusedPreview, type Site, up, upWith } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually, pause } from "../e2e/support/steps";
 import { METRONOME_PORT } from "../e2e/support/work";
 import { shareRoot } from "../e2e/support/zookeeperRoot";
+
+startFrom(asProgram());
 
 afterEach(tearDownFrameworks);
 

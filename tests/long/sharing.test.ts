@@ -4,10 +4,13 @@ import { addBuilds, isOver, placeUpstream, runOf, start } from "../e2e/support/b
 import { leadingMaster } from "../e2e/support/endpoints";
 import { AGENTS, on, QUORUM } from "../e2e/support/hosts";
 import { declare, type Site, startUp, up } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually, tell } from "../e2e/support/steps";
 import { listRunning, mustVerb, startVerb, tryVerb } from "../e2e/support/verbs";
 import { askMetronome, FOLDERS, write } from "../e2e/support/work";
 import { addWork, campaign, leader, workerTasks, working } from "../e2e/support/workqueue";
+
+startFrom(asProgram());
 
 /** Three on each agent, and two beside the build store. */
 const FULL = 8;

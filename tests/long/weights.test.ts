@@ -4,8 +4,11 @@ import { join } from "node:path";
 import { LAB } from "../e2e/support/places";
 import { plot, type Sample, sharesDuring } from "../e2e/support/shares";
 import { declare, up } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually, pause, tell } from "../e2e/support/steps";
 import { addWork, campaign, leader, placeSources, workersOf } from "../e2e/support/workqueue";
+
+startFrom(asProgram());
 
 /** Processors of the lab's three agents. */
 const TOTAL = 3;

@@ -7,6 +7,7 @@ import { expectOnlyDeclaredPorts, listeningPorts } from "../e2e/support/ports";
 import { healthy } from "../e2e/support/site";
 import { allSecrets, listChangedSecrets } from "../e2e/support/secrets";
 import { declare, preview, type Site, up } from "../e2e/support/stack";
+import { asProgram, startFrom } from "../e2e/support/startingPoints";
 import { eventually } from "../e2e/support/steps";
 import { mustVerb, tryVerb } from "../e2e/support/verbs";
 import {
@@ -24,6 +25,8 @@ import {
     workerTasks,
     working,
 } from "../e2e/support/workqueue";
+
+startFrom(asProgram());
 
 beforeAll(placeSources);
 

@@ -1,12 +1,10 @@
 /** Compares the ports that the site declares with the sockets on its hosts. */
-import { join } from "node:path";
 import { includesNumber, parseRange } from "../../../common/ranges";
 import { planSite } from "../../../site";
 import { hostUses } from "../../../site/checks/hostUses";
-import { loadStack } from "../../../site/load";
 import { valueOf } from "../../../site/ports";
 import { HOSTS, on } from "./hosts";
-import { copyDir } from "./places";
+import { readDeclared } from "./stack";
 
 const SSH_PORT = 22;
 /** Linux gives ports from here on to programs that ask for any, such as executors and the JVM's management agent. */
@@ -23,9 +21,9 @@ export async function listeningPorts(host: string, limit = FIRST_EPHEMERAL_PORT)
     return [...new Set(ports)].filter((port) => port !== SSH_PORT && port < limit);
 }
 
-/** Nothing listens on a port that the current stack file does not declare for its host. */
+/** Nothing listens on a port that the site does not declare for its host. */
 export async function expectOnlyDeclaredPorts(): Promise<void> {
-    const result = planSite(loadStack(join(copyDir(), "Pulumi.lab.yaml")).config);
+    const result = planSite(readDeclared());
     if ("issues" in result) throw new Error(JSON.stringify(result.issues));
     const uses = hostUses(result.site);
     for (const host of HOSTS) {

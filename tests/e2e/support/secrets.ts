@@ -1,4 +1,5 @@
 /** Looking for secrets where they must not be, in every form in which they might stand there. */
+import { nameInSite } from "./program";
 import { exportState, type StateResource } from "./stack";
 
 /** The three ways in which a text can stand in the middle of something in base64; the parts that its neighbours decide are cut. */
@@ -29,9 +30,7 @@ const SECRET_OUTPUTS: Readonly<Record<string, string>> = {
 export function readGeneratedSecrets(resources: readonly StateResource[]): Record<string, string> {
     const entries = resources.flatMap(({ urn, type, outputs }) => {
         const secret = outputs?.[SECRET_OUTPUTS[type] ?? ""] as { plaintext: string } | undefined;
-        return secret === undefined
-            ? []
-            : [[urn.split("::").pop() ?? "", JSON.parse(secret.plaintext) as string] as const];
+        return secret === undefined ? [] : [[nameInSite(urn), JSON.parse(secret.plaintext) as string] as const];
     });
     return Object.fromEntries(entries);
 }

@@ -3,10 +3,12 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { declareDistribution, mesosDistribution } from "../../../lab/distribution";
+import { loadStack } from "../../../site/load";
 import { checkAnnounced } from "./announced";
 import { PREFIX } from "./hosts";
 import { copyDir, encryptionSalt, LAB, ROOT } from "./places";
 import { Running, type Result, type RunOptions } from "./processes";
+import { isProgram, programInput } from "./program";
 import { tell } from "./steps";
 
 /** The part of the site's declaration that the tests change. */
@@ -46,11 +48,18 @@ function isolateWithoutCgroups({ pools = {} }: Partial<Site>): void {
 
 function writeStack(site: Site): void {
     isolateWithoutCgroups(site);
-    const text = stringify({ config: { "pulumi-mesos:site": site }, encryptionsalt: encryptionSalt() });
-    writeFileSync(join(copyDir(), "Pulumi.lab.yaml"), text);
+    if (isProgram()) writeFileSync(programInput(), JSON.stringify(site));
+    const config = isProgram() ? undefined : { "pulumi-mesos:site": site };
+    writeFileSync(join(copyDir(), "Pulumi.lab.yaml"), stringify({ config, encryptionsalt: encryptionSalt() }));
 }
 
-/** Writes the stack file with a change; without one, as it is in the beginning. */
+/** The site as it is declared now, in either form. */
+export const readDeclared = (): unknown =>
+    isProgram()
+        ? JSON.parse(readFileSync(programInput(), "utf8"))
+        : loadStack(join(copyDir(), "Pulumi.lab.yaml")).config;
+
+/** Writes the stack file, or the input of the program, with a change; without one, as it is in the beginning. */
 export function declare(change?: (site: Site) => void): Site {
     const site = baseSite();
     change?.(site);

@@ -1,7 +1,9 @@
 /** The sites that long suites start from. Each is deployed once in a run, and comes from a saved copy after that. */
+import { writeProgram } from "./program";
+import { forgetStack, initStack } from "./rescue";
 import { bootLab, isSaved, restoreLab, restoreStack, saveLab } from "./savedLab";
 import { healthy } from "./site";
-import { forgetOutputs, up } from "./stack";
+import { declare, forgetOutputs, up } from "./stack";
 import { tell } from "./steps";
 import { declareServing, waitUntilServing, writeServed } from "./versions";
 
@@ -34,7 +36,9 @@ export const SERVING_SITE: StartingPoint = {
     waitUntilReady: waitUntilServing,
 };
 
-async function reach({ name, recipe, waitUntilReady }: StartingPoint): Promise<void> {
+async function reach(point: StartingPoint): Promise<void> {
+    if (point === NO_SITE) return restoreStack(BARE_SITE.name);
+    const { name, recipe, waitUntilReady } = point;
     if (recipe === undefined || isSaved(name)) {
         await restoreLab(name);
     } else {
@@ -49,6 +53,28 @@ async function reach({ name, recipe, waitUntilReady }: StartingPoint): Promise<v
     tell(`the site "${name}" is ready`);
 }
 
+/** The bare site on new hosts, declared by a program. */
+const BARE_PROGRAM: StartingPoint = {
+    name: "bare-program",
+    recipe: {
+        from: NO_SITE,
+        async deploy() {
+            await forgetStack();
+            writeProgram();
+            declare();
+            await initStack();
+            await bootLab();
+            await up();
+        },
+    },
+};
+
+/** The same starting point, but declared by a program: with components, and a resource for each app and job. */
+export function asProgram({ name, recipe, waitUntilReady }: StartingPoint = BARE_SITE): StartingPoint {
+    if (recipe === undefined) return BARE_PROGRAM;
+    return { name: `${name}-program`, recipe: { ...recipe, from: asProgram(recipe.from) }, waitUntilReady };
+}
+
 let chosen = BARE_SITE;
 
 /** Call it at the top level of a suite that needs more than the bare site. */
@@ -57,4 +83,4 @@ export function startFrom(point: StartingPoint): void {
 }
 
 /** Brings the lab to the suite's starting point. This happens by itself before the first test. */
-export const resetLab = (): Promise<void> => (chosen === NO_SITE ? restoreStack(BARE_SITE.name) : reach(chosen));
+export const resetLab = (): Promise<void> => reach(chosen);
