@@ -35,16 +35,20 @@ function withWork(site: Tree, definitions: readonly Tree[]): Tree {
     return { ...site, apps: [join(own, "apps")], jobs: [join(own, "jobs")] };
 }
 
-/** Without the site's prefix, which the mocks also put into ids and secrets, and without the passwords that are derived from those. */
+/** Passwords and SSH keys that are derived from the site's secrets. */
+const DERIVED =
+    /(?<=secret\\": \\")[\da-f]{64}|(?<=ssh-ed25519 )AAAAC3[\w+/]+|(?<=BEGIN OPENSSH PRIVATE KEY-----)[^-]+/g;
+
+/** Without the site's prefix, which the mocks also put into ids and secrets. */
 function describeInputs(all: readonly Registered[]): Record<string, unknown> {
     const own = all.filter(({ type }) => /^(mesos|openstack|command):/.test(type));
     const described = own.map(({ type, name, inputs, options: { protect, retainOnDelete, deleteBeforeReplace } }) => [
         `${type} ${name}`,
-        // The option `protect` of a host is inherited by all its children.
-        { inputs, protect: protect && type !== "mesos:index:Machine", retainOnDelete, deleteBeforeReplace },
+        // The option `protect` of a host is inherited by all parts of its machine.
+        { inputs, protect: protect && !/:Machine$|^openstack:/.test(type), retainOnDelete, deleteBeforeReplace },
     ]);
     const text = JSON.stringify(Object.fromEntries(described)).replaceAll(`${NAME}:`, "");
-    return JSON.parse(text.replaceAll(/(?<=secret\\": \\")[\da-f]{64}/g, "")) as Record<string, unknown>;
+    return JSON.parse(text.replaceAll(DERIVED, "")) as Record<string, unknown>;
 }
 
 type Outcome = { resources: Record<string, unknown> } | { errors: string[] };

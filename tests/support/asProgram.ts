@@ -1,6 +1,6 @@
 /** Declares the site of a stack file as the author of a program would: with components, and a resource for each app, job, quota and weight. */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { join, relative, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { parse } from "yaml";
 import type * as Mesos from "../../api";
 import { expandRange, expandRanges } from "../../site/hostRanges";
@@ -68,21 +68,21 @@ function readDefinitions(file: string): Fields[] | undefined {
     if (/\$\{(config|secret|number|boolean):|^---/m.test(text)) return undefined;
     const definitions = [parse(text) as Fields | Fields[] | null].flat();
     const isPlain = (item: Fields | null): item is Fields =>
-        typeof item?.["id"] === "string" && !["apps", "groups", "pods", "enforceRole"].some((key) => key in item);
+        item !== null && !["apps", "groups", "pods", "enforceRole"].some((key) => key in item);
     return definitions.every(isPlain) ? definitions : undefined;
 }
 
-/** @returns the definitions that become resources, and the paths that stay in the site's field */
-function splitFiles(paths: readonly string[] = [], folder: string): { definitions: Fields[]; kept?: string[] } {
-    const isThere = (path: string): boolean => existsSync(resolve(folder, path));
-    const files = paths.filter(isThere).flatMap((path) => listFiles(resolve(folder, path)));
-    const read = files.map((file) => ({ path: relative(folder, file), definitions: readDefinitions(file) }));
-    const kept = [
-        ...paths.filter((path) => !isThere(path)),
-        ...read.filter(({ definitions }) => definitions === undefined).map(({ path }) => path),
-    ];
+/** @returns the definitions that become resources, and the folders that stay in the site's field */
+function splitFolders(paths: readonly string[] = [], root: string): { definitions: Fields[]; kept?: string[] } {
+    const folders = paths.map((path) => {
+        const files = existsSync(resolve(root, path))
+            ? listFiles(resolve(root, path)).map(readDefinitions)
+            : [undefined];
+        return { path, definitions: files.every((file) => file !== undefined) ? files.flat() : undefined };
+    });
+    const kept = folders.filter(({ definitions }) => definitions === undefined).map(({ path }) => path);
     return {
-        definitions: read.flatMap(({ definitions = [] }) => definitions),
+        definitions: folders.flatMap(({ definitions = [] }) => definitions),
         kept: kept.length > 0 ? kept : undefined,
     };
 }
@@ -103,7 +103,7 @@ export function declareAsProgram(
     const declaration = given as Declaration;
     const { hosts: entries = {}, zookeeper, masters, pools = {}, marathon, metronome, ...rest } = declaration;
     const { monitoring, loadBalancer, discovery, quotas = {}, weights = {}, ...settings } = rest;
-    const [apps, jobs] = [splitFiles(settings.apps, folder), splitFiles(settings.jobs, folder)];
+    const [apps, jobs] = [splitFolders(settings.apps, folder), splitFolders(settings.jobs, folder)];
     const site = new mesos.ComponentSite(name, { ...settings, apps: apps.kept, jobs: jobs.kept });
 
     const declared = new Map<string, Mesos.DeclaredHost>();
