@@ -29,7 +29,11 @@ def test_selinux_matters_only_while_it_enforces(host: Host) -> None:
     host.write({"/sys/fs/selinux/enforce": "1", "/sys/fs/selinux/booleans/haproxy_connect_any": "0 0"})
     assert read_haproxy_policy(".") == {"mayUsePorts": False, "mayReadFiles": False, "mayUseSockets": False}
     host.write({"/var/lib/selinux/targeted/active/modules/400/pulumi_mesos_haproxy/cil": "rules"})
-    assert read_haproxy_policy(".") == {"mayUsePorts": False, "mayReadFiles": False, "mayUseSockets": True}
+    assert read_haproxy_policy(".", str(host.root)) == {
+        "mayUsePorts": False,
+        "mayReadFiles": False,
+        "mayUseSockets": True,
+    }
     host.write({"/sys/fs/selinux/enforce": "0"})
     assert read_haproxy_policy(".") is None
 
