@@ -6,7 +6,7 @@ import { confirms, parseConsents } from "../../common/consent";
 import { isRunFor, readRunContext } from "../../common/runContext";
 import { encodeFact } from "../../provider/facts";
 import type { CheckVolumesArgs, CheckVolumesResult } from "../../provider/functions/checkVolumes";
-import { adviseOnData, describeDataLoss, nameData } from "../../provider/gate/machineData";
+import { formatDataLoss, formatDataRefusal, nameData } from "../../provider/gate/machineData";
 import { findPending } from "../../provider/pending";
 import { readVolumeAccess, type VolumeAccess } from "../../provider/volumes/access";
 import type { SitePlan } from "../../site";
@@ -47,6 +47,8 @@ interface GuardedSite {
     readonly owner: pulumi.Resource | undefined;
     /** Its part of the state. */
     readonly resources: readonly RecordedResource[];
+    /** The state cannot be read, so `resources` is empty. @default false */
+    readonly isUnread?: boolean;
 }
 
 /** Where nothing checks the run, resources with volumes need Pulumi's protection. */
@@ -90,13 +92,9 @@ async function checkRemovedMachines({ plan, data }: GuardedSite, present: readon
     const lost = present.filter((one) =>
         resize ? resize.remove.includes(one.host) : !planned.has(one.host) && !isMoved(one),
     );
-    const describe = (one: MachineData): string => `${one.host}: ${describeDataLoss(one)}`;
     const refused = lost.filter((one) => !confirms(plan, "data", nameData(one)));
-    if (refused.length > 0)
-        throw new pulumi.RunError(
-            `${refused.map(describe).join("\n")}\nnothing was changed\n  fix: ${adviseOnData(plan.cluster, refused)}`,
-        );
-    await Promise.all(lost.map((one) => pulumi.log.warn(describe(one))));
+    if (refused.length > 0) throw new pulumi.RunError(formatDataRefusal(plan.cluster, refused));
+    await Promise.all(lost.map((one) => pulumi.log.warn(formatDataLoss(one))));
 }
 
 async function checkRun(site: GuardedSite, failed: readonly string[]): Promise<void> {
@@ -111,7 +109,7 @@ async function checkRun(site: GuardedSite, failed: readonly string[]): Promise<v
     const args: CheckVolumesArgs = {
         cluster: findScope(owner)?.name === undefined ? undefined : cluster,
         consents: isRunFor("autoscale") ? [] : parseConsents(confirm),
-        machineData,
+        machineData: site.isUnread === true && !isRunFor("repair") ? undefined : machineData,
         risks,
         expected: listExpectedVolumes(readDeployment(resources)),
         access: risks.length === 0 ? readVolumeAccess([]) : readAccess(site),
@@ -156,7 +154,7 @@ export function guardVolumes(
     // With nothing to compare, the plugin must still learn of the consents.
     const passConsents =
         hasEngine() && plan.confirm !== undefined
-            ? () => checkRun({ plan, data, owner, resources: [] }, [])
+            ? () => checkRun({ plan, data, owner, resources: [], isUnread: state instanceof Error }, [])
             : undefined;
     if (state instanceof Error) {
         if (hasEngine())

@@ -2,9 +2,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type DataHostArgs, WorkData } from "../../provider/sdk";
 import type { SiteConfig } from "../../site/schema";
+import { isBelow } from "../../site/plan/makeHostSpec";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
 import { findDeployedHost, planWorkData, type WorkDataPlan } from "../../site/plan/workData";
+import { hasEngine, readOwnResources } from "./ownState";
 import { findScope, scopedName } from "./scope";
 import { hostConnection, hostDependencies, orderDependencies, type SiteContext } from "./serviceHost";
 import { readRecorded } from "./stackState";
@@ -33,6 +35,7 @@ class SiteData extends pulumi.ComponentResource {
         super("pulumi-mesos:shared:SiteData", name, {}, opts);
         const { plan, site, pools, timers } = args;
         const recorded = readRecorded(findScope(this));
+        const isUnread = hasEngine() && readOwnResources() instanceof Error;
         const describe = (spec: HostSpec): DataHostArgs => ({
             host: spec.host,
             connection: hostConnection(spec, site),
@@ -44,19 +47,23 @@ class SiteData extends pulumi.ComponentResource {
             const deployed = findDeployedHost(data, recorded);
             const timer = timers.filter((_, index) => plan.dataBackups?.[index]?.host === spec.host);
             const after = [...hostDependencies([spec], site), ...timer, ...(app === undefined ? [] : pools)];
+            const instance = site.hosts.get(spec.host)?.machine?.instance;
+            const isOnVolume = spec.mount !== undefined && isBelow(path, spec.mount);
             const resource = new WorkData(
                 scopedName(this, `data-${data.name}`),
                 {
                     cluster: plan.cluster,
                     name: data.name,
                     place: describe(spec),
-                    instance: site.hosts.get(spec.host)?.machine?.instance,
+                    instance,
                     path,
+                    endsWithMachine: (instance !== undefined && !isOnVolume) || undefined,
                     deployed: deployed && {
                         host: deployed.host,
                         connection: deployed.connection,
                         offline: offline.has(deployed.host) || undefined,
                     },
+                    mayBeDeployed: isUnread || undefined,
                     service,
                     app,
                     marathon: app === undefined ? undefined : site.marathon,

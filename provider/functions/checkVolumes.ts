@@ -14,7 +14,7 @@ export interface CheckVolumesArgs {
     readonly cluster?: string;
     /** They hold for all deletions of the site in this run. */
     readonly consents?: readonly string[];
-    /** For the gate. @default - none */
+    /** For the gate. @default - unknown */
     readonly machineData?: readonly MachineData[];
     readonly risks: readonly VolumeRisk[];
     readonly expected: readonly ExpectedVolume[];

@@ -11,7 +11,7 @@ interface Verdict {
     readonly consents?: readonly string[];
     /** Apps and pods that declare volumes, but have none on any agent. */
     readonly emptyApps: readonly string[];
-    /** @default - none */
+    /** @default - unknown, because the program cannot read the state */
     readonly machineData?: readonly MachineData[];
 }
 
@@ -45,9 +45,9 @@ export const isGivenUp = (cluster: string, host: string): boolean =>
 export const allowsRemoval = (recorded: ClusterMember, effect: Effect, thing: string): boolean =>
     hasConsent(recorded, effect, thing) || (effect === "forget" && isGivenUp(recorded.cluster, thing));
 
-/** @param instance Nova's id */
-export const findMachineData = (cluster: string, instance: string): MachineData[] =>
-    (findVerdict(cluster)?.machineData ?? []).filter((data) => data.instance === instance);
+/** @returns undefined in a `destroy`, and if the program cannot read the state */
+export const findMachineData = (cluster: string): readonly MachineData[] | undefined =>
+    findVerdict(cluster)?.machineData;
 
 export const isEmptyApp = (id: string, cluster: string): boolean =>
     findVerdict(cluster)?.emptyApps.includes(id) === true;

@@ -15,7 +15,7 @@ import type { Context } from "../resources/resource";
 import { listVolumes, readDisk } from "../volumes/inventory";
 import { AgentBudget, keyOf } from "./budget";
 import { allowsRemoval, findMachineData, hasConsent, refuseLoss, type VolumeLossError } from "./consent";
-import { adviseOnData, describeDataLoss, nameData } from "./machineData";
+import { adviseOnData, describeDataLoss, formatDataLoss, nameData } from "./machineData";
 import { findOnlyCopy, replacementTerms, requireSuccessor } from "./machines";
 import { requireKnown } from "./unknown";
 
@@ -42,14 +42,22 @@ function ignoreLostHost(config: HostConfigInputs, error: unknown): PersistentVol
 const requireVolumes = <T>(volumes: Lookup<T>, config: HostConfigInputs): T =>
     requireKnown(volumes, config, "whether the agent has persistent volumes", ["volumes", config.host]);
 
-/** @throws {HostError} if the machine has a workload's data, and the run has no consent to lose it */
+/** @throws {HostError} if the machine may have a workload's data, and the run has no consent to lose it */
 function keepWorkData(config: HostConfigInputs, context: Context): void {
     const { host, cluster, machine } = config;
     if (machine === undefined || replacementTerms.get(machine.instance)?.isGone === true) return;
+    const all = findMachineData(cluster);
+    if (all === undefined && !hasConsent(config, "unchecked", host))
+        throw new HostError(
+            host,
+            "replacement",
+            "could not check whether the machine has a workload's data: the program cannot read the state",
+            `see the program's warning; to skip this check, ${adviseConsent(cluster, "unchecked", host)}`,
+        );
     const refused: MachineData[] = [];
-    for (const data of findMachineData(cluster, machine.instance)) {
+    for (const data of all?.filter(({ instance }) => instance === machine.instance) ?? []) {
         const isConfirmed = hasConsent(config, "data", nameData(data));
-        context.log(isConfirmed ? "warning" : "debug", `${host}: ${describeDataLoss(data)}`, { kind: "dataLoss" });
+        context.log(isConfirmed ? "warning" : "debug", formatDataLoss(data), { kind: "dataLoss" });
         if (!isConfirmed) refused.push(data);
     }
     if (refused.length === 0) return;

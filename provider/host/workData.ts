@@ -38,8 +38,10 @@ export interface Arrival {
     readonly dateMs: number;
     /** Where the directory's former files are, or "". @default - nothing was restored */
     readonly former?: string;
-    /** Unknown files on the host that are newer than the snapshot. @default - there are none */
+    /** Files on the host that are newer than the snapshot. @default - there are none */
     readonly newerFiles?: number;
+    /** The host has the unchanged files of an earlier restore, and keeps them. @default false */
+    readonly isRestored?: boolean;
 }
 
 /** In the order of their imports. */
@@ -90,7 +92,7 @@ export class Directory {
     /** Does nothing if it is not installed. */
     public readonly startUnit = (unit: string): Promise<void> => this.call("start", { unit });
 
-    /** Whether its files are the ones that the entry's snapshots continue, as after `restore --data`. */
+    /** Whether its files are the ones that the entry's snapshots continue. */
     public async continuesSeries(backup: string): Promise<boolean> {
         const places = await this.callBackup<{ hasData: boolean; isKnown: boolean }[]>(backup, "inspect");
         return places.some(({ hasData, isKnown }) => hasData && isKnown);

@@ -6,7 +6,8 @@ import { asNumber, UNKNOWN } from "../../common/json";
 import { askTwice } from "../../common/lookup";
 import { isRunFor } from "../../common/runContext";
 import { formatCount, formatDuration, formatMiB } from "../../common/wording";
-import { hasConsent } from "../gate/consent";
+import { findMachineData, hasConsent } from "../gate/consent";
+import { adviseOnData, formatDataLoss, nameData } from "../gate/machineData";
 import { type Contents, type DataHost, Directory, findLastSave } from "../host/workData";
 import type { Properties } from "../wire";
 import { type MarathonDependencies, parseServer } from "./marathonServer";
@@ -19,7 +20,9 @@ interface Inputs {
     readonly place: DataHost;
     readonly instance?: string;
     readonly path: string;
+    readonly endsWithMachine?: boolean;
     readonly deployed?: DataHost;
+    readonly mayBeDeployed?: boolean;
     readonly service?: { readonly unit: string; readonly user: string };
     readonly app?: string;
     readonly marathon?: Properties;
@@ -44,6 +47,21 @@ const describeContents = ({ files, bytes }: Contents): string =>
 
 const describeDate = (dateMs: number): string =>
     `${new Date(dateMs).toISOString().slice(0, 16).replace("T", " ")} UTC, ${formatDuration(Math.max(0, Date.now() - dateMs) / 1000)} ago`;
+
+/** Work that has never been deployed has no data. */
+const mayHaveData = ({ deployed, mayBeDeployed }: Inputs): boolean => deployed !== undefined || mayBeDeployed === true;
+
+/**
+ * A program that has read the state knows whether the machine stays, and has asked for the consent. In any other run, this resource is
+ * the last that knows of the data, and the machine cannot be deleted before it.
+ */
+function admitDeletion(inputs: Inputs): void {
+    const { cluster, name, place, path, endsWithMachine } = inputs;
+    if (endsWithMachine !== true || isRestoring() || findMachineData(cluster) !== undefined) return;
+    const data = { name, host: place.host, path };
+    if (!hasConsent(inputs, "data", nameData(data)))
+        throw new UserError(`${formatDataLoss(data)}, if that is removed too\n  fix: ${adviseOnData(cluster, [data])}`);
+}
 
 /** One arrival of the data on its host. */
 class Move {
@@ -73,8 +91,19 @@ class Move {
         this.context.log("warning", `${this.inputs.name}: ${message}`, { kind: "lostWork" });
     }
 
-    private warnOfOwnFiles(loss: string): void {
-        this.warn(`${loss}, so it continues with the files that ${this.inputs.place.host} has`);
+    private get isMoving(): boolean {
+        return this.origin.place.host !== this.inputs.place.host;
+    }
+
+    /** Without a snapshot. On another host than that of its last run, they may be of any age. @throws {UserError} without a consent */
+    private allowOwnFiles(loss: string): void {
+        const { cluster, name, place, path } = this.inputs;
+        if (this.isMoving && !this.mayStartEmpty)
+            throw new UserError(
+                `${name}: the files in ${path} on ${place.host} may be outdated: ${loss}, and there is no snapshot\n` +
+                    `  fix: bring the host back; to continue with these files, ${adviseConsent(cluster, "empty", this.thing)}`,
+            );
+        this.warn(`${loss}, so it continues with the files that ${place.host} has`);
     }
 
     private async continuesSeries(): Promise<boolean> {
@@ -100,11 +129,11 @@ class Move {
     private allowEmpty(loss: string): void {
         const { cluster, name, place, instance } = this.inputs;
         // The machine's replacement has had its own checks, and cannot be undone.
-        const isReplaced = instance !== undefined && place.host === this.origin.place.host;
+        const isReplaced = instance !== undefined && !this.isMoving;
         if (!this.mayStartEmpty && !isReplaced)
             throw new UserError(
                 `${name} would start empty on ${place.host}: ${loss}, and there is no snapshot\n` +
-                    `  fix: bring the host back, or put the files into ${this.inputs.path} on ${place.host}; to start anew, ${adviseConsent(cluster, "empty", this.thing)}`,
+                    `  fix: bring the host back; to start anew, or with files that you put into ${this.inputs.path} on ${place.host}, ${adviseConsent(cluster, "empty", this.thing)}`,
             );
         this.warn(`it starts empty on ${place.host}, because ${loss}`);
     }
@@ -121,14 +150,16 @@ class Move {
                 "warning",
                 `${name}: it is stopped while its data (${size}) is copied from ${host} to ${place.host}`,
             );
-        } else if (hasFiles && (await this.continuesSeries().catch(() => false))) {
-            if (host !== place.host) this.warnOfOwnFiles(loss);
-        } else if (backup !== undefined) {
+            return;
+        }
+        if (hasFiles && !this.isMoving && (await this.continuesSeries().catch(() => false))) return;
+        if (backup !== undefined) {
             const dateMs = await findLastSave(this.dependencies.ssh, witnesses, { name: backup, host });
             const snapshot =
                 dateMs === undefined ? "its last snapshot, if there is one" : `its snapshot of ${describeDate(dateMs)}`;
-            this.warn(`${loss}, so ${place.host} gets ${snapshot}; what was done since then is lost`);
-        } else if (hasFiles) this.warnOfOwnFiles(loss);
+            const choice = hasFiles ? `. If the files on ${place.host} are newer, up asks you to choose` : "";
+            this.warn(`${loss}, so ${place.host} gets ${snapshot}; what was done since then is lost${choice}`);
+        } else if (hasFiles) this.allowOwnFiles(loss);
         else this.allowEmpty(loss);
     }
 
@@ -177,7 +208,11 @@ class Move {
         this.context.log("info", `${name}: restoring its last snapshot on ${place.host}`);
         const arrival = await this.target.restoreLatest(backup);
         if (arrival === null) return false;
-        const { id, dateMs, former = "", newerFiles } = arrival;
+        const { id, dateMs, former = "", newerFiles, isRestored } = arrival;
+        if (isRestored === true) {
+            this.warn(`${loss}, so it continues with the files that were restored on ${place.host}`);
+            return true;
+        }
         const snapshot = `the snapshot ${id} of ${describeDate(dateMs)}`;
         if (newerFiles === undefined) {
             this.warn(
@@ -195,15 +230,14 @@ class Move {
     }
 
     private async bringData(): Promise<void> {
-        const { backup, place } = this.inputs;
+        const { backup } = this.inputs;
         const { hasFiles } = await this.target.survey();
         const loss = await this.findLoss();
         if (loss === undefined) await this.copy();
-        else if (hasFiles && (await this.continuesSeries())) {
-            if (this.origin.place.host !== place.host) this.warnOfOwnFiles(loss);
-            return;
-        } else if (backup === undefined || !(await this.restore(backup, loss))) {
-            if (hasFiles) this.warnOfOwnFiles(loss);
+        // A data volume has outlasted its machine.
+        else if (hasFiles && !this.isMoving && (await this.continuesSeries())) return;
+        else if (backup === undefined || !(await this.restore(backup, loss))) {
+            if (hasFiles) this.allowOwnFiles(loss);
             else this.allowEmpty(loss);
             return;
         }
@@ -232,7 +266,7 @@ class Move {
     public async apply(): Promise<void> {
         await this.bringData();
         const { deployed, place } = this.inputs;
-        if (this.origin.place.host === place.host) return;
+        if (!this.isMoving) return;
         // A move that is taken back before its service has followed: no other resource changes then.
         if (deployed?.host === place.host) await this.resume(this.target);
         // An instance that waits for the dead host would stay ahead of the new one in Marathon's queue, and block the update.
@@ -244,7 +278,7 @@ export function workDataType(dependencies: Dependencies): ResourceType {
     const hasMoved = (before: Inputs, after: Inputs): boolean => before.place.host !== after.place.host;
     /** Another `path` on the same host has always meant a new start. */
     const isLost = (before: Inputs, after: Inputs, { outputs }: Context): boolean =>
-        after.deployed !== undefined &&
+        mayHaveData(after) &&
         before.path === after.path &&
         (outputs?.["isLost"] === true || before.instance !== after.instance);
 
@@ -282,16 +316,14 @@ export function workDataType(dependencies: Dependencies): ResourceType {
         async update(id, previous, properties, isPreview, context) {
             const [before, inputs] = [parseInputs(previous), parseInputs(properties)];
             const generation = asNumber(context.outputs?.["generation"]);
-            // Work that has never been deployed has no data.
-            const isDue =
-                inputs.deployed !== undefined && (hasMoved(before, inputs) || isLost(before, inputs, context));
+            const isDue = mayHaveData(inputs) && (hasMoved(before, inputs) || isLost(before, inputs, context));
             if (!isDue) {
                 const isTakenBack = context.isIncomplete === true && inputs.deployed?.host === inputs.place.host;
                 if (isTakenBack && !isPreview && inputs.place.offline !== true && !isRestoring())
                     await new Move(dependencies, inputs, inputs, context).takeBack();
                 return createState(id, generation);
             }
-            const place = inputs.deployed.host === before.place.host ? inputs.deployed : before.place;
+            const place = inputs.deployed?.host === before.place.host ? inputs.deployed : before.place;
             await arrive(inputs, { place, path: before.path }, isPreview, context);
             return createState(id, generation + 1);
         },
@@ -307,6 +339,6 @@ export function workDataType(dependencies: Dependencies): ResourceType {
             };
         },
 
-        delete: () => Promise.resolve(),
+        delete: (_id, properties) => Promise.resolve(parseInputs(properties)).then(admitDeletion),
     };
 }

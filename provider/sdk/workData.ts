@@ -25,8 +25,12 @@ export interface WorkDataArgs {
     /** Nova's id. @default - a registered host */
     readonly instance?: pulumi.Input<string>;
     readonly path: string;
+    /** It is on a virtual machine, and outside its data volume. @default false */
+    readonly endsWithMachine?: boolean;
     /** Where the service or app that uses it is deployed so far. @default - it is new */
     readonly deployed?: DataHostArgs;
+    /** The program cannot read the state, so a missing `deployed` says nothing. @default false */
+    readonly mayBeDeployed?: boolean;
     /** It is stopped while its data is copied. @default - an app uses the data */
     readonly service?: DataServiceArgs;
     /** It is stopped while its data is copied. @default - a service uses the data */

@@ -8,6 +8,7 @@ import { isBelow } from "../plan/makeHostSpec";
 import { pairedAddress, resolveFailureDomain, resolveName } from "../plan/openstack";
 import type { HostUse } from "../ports";
 import type { SiteConfig } from "../schema";
+import { listNeeds } from "../workloads/workload";
 import { checkFirstBoot } from "./firstBoot";
 import { poolOf } from "./hostUses";
 import { checkReference, type OpenStackConfig } from "./openstack";
@@ -54,11 +55,14 @@ function checkDataVolume(
     checkMountPoint(mountPath, mount, report);
     const names = new Set(members.map(({ name }) => name));
     const uses = input.uses.filter(({ host }) => names.has(host));
-    const directories = new Map(
-        uses
+    const directories = new Map([
+        ...uses
             .flatMap((use) => findDataSetting(input.site, use) ?? [])
-            .map(({ setting, directory }) => [setting, directory]),
-    );
+            .map(({ setting, directory }) => [setting, directory] as const),
+        ...listNeeds(input.site, "data")
+            .filter(({ host }) => names.has(host))
+            .map(({ setting, path: directory }) => [setting, directory] as const),
+    ]);
     for (const [setting, directory] of directories)
         if (!isBelow(directory, mount))
             report.addWarning(

@@ -55,6 +55,8 @@ export interface WorkloadData {
     readonly name?: string;
     readonly host: string;
     readonly path: string;
+    /** The field that sets `path`. */
+    readonly setting: string;
     /** What `backup.data` calls it and its like; `SECTION.NAME` names it alone. @default - the workload's name */
     readonly section?: string;
     /** The app that uses it. @default - a service does */

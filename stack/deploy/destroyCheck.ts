@@ -1,13 +1,17 @@
-/** `destroy` does not run the program, so its check of persistent volumes is made here. */
+/** `destroy` does not run the program, so its checks of persistent volumes and of the workloads' data are made here. */
+import { existsSync } from "node:fs";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { confirms } from "../../common/consent";
 import { UserError } from "../../common/errors";
 import { asString } from "../../common/json";
+import { formatDataLoss, formatDataRefusal, nameData } from "../../provider/gate/machineData";
 import { readVolumeAccess } from "../../provider/volumes/access";
-import { liveVolumeSources, takeInventory } from "../../provider/volumes/inventory";
+import { liveVolumeSources, takeInventory, type VolumeSources } from "../../provider/volumes/inventory";
+import { listMachineData, type MachineData } from "../../site/change/machineData";
 import { listExpectedVolumes, readDeployment } from "../../site/change/volumes/deployment";
 import { adviseOnLosses, findLoss, formatConfirmedLoss, formatRefusal } from "../../site/change/volumes/losses";
 import { findVolumeRisks } from "../../site/change/volumes/risks";
+import { planWorkData } from "../../site/plan/workData";
 import { says } from "../engine/formats";
 import { planStackFile, type StackLocation } from "../location";
 import { PulumiStack } from "../pulumiStack";
@@ -21,23 +25,28 @@ const readResources = (stack: Pick<PulumiStack, "revealResources">): Promise<rea
         // The engine itself reports these.
         if (says(message, "unknownStack") || says(message, "missingPassphrase")) return [];
         throw new UserError(
-            `the state cannot be read, so it is not known which volumes would be lost; nothing was changed\n${message}`,
+            `the state cannot be read, so it is not known which data would be lost; nothing was changed\n${message}`,
         );
     });
 
-/** @throws {UserError} if volumes would be lost without a consent */
-export async function checkDestroy(
-    stack: Pick<PulumiStack, "revealResources">,
-    location: StackLocation,
-    sources = liveVolumeSources,
-): Promise<void> {
-    const resources = await readResources(stack);
-    const recorded = resources.find(
-        ({ type, inputs }) => TYPES_WITH_CLUSTER.test(type) && inputs?.["cluster"] !== undefined,
-    )?.inputs;
+type Consents = Parameters<typeof confirms>[0];
+
+/** @returns the warnings about confirmed losses @throws {UserError} for any other */
+function checkMachineData(lost: readonly MachineData[], site: Consents): string[] {
+    const refused = lost.filter((data) => !confirms(site, "data", nameData(data)));
+    if (refused.length > 0) throw new UserError(formatDataRefusal(site.cluster, refused));
+    return lost.map(formatDataLoss);
+}
+
+/** @returns the warnings about confirmed losses @throws {UserError} for any other */
+async function checkVolumes(
+    resources: readonly RecordedResource[],
+    site: Consents,
+    sources: VolumeSources,
+): Promise<string[]> {
     const deployment = readDeployment(resources);
     const risks = findVolumeRisks(deployment, readDeployment([]));
-    if (recorded === undefined || risks.length === 0) return;
+    if (risks.length === 0) return [];
     const inventory = await takeInventory(
         sources,
         readVolumeAccess(resources),
@@ -47,18 +56,36 @@ export async function checkDestroy(
     // The plugin refuses to delete an app that declares volumes, even if none was found. Better now than half-way.
     const known = { ...inventory, isComplete: false };
     const found = risks.flatMap((risk) => findLoss(risk, known, expected) ?? []);
-    if (found.length === 0) return;
+    if (found.length === 0) return [];
     const losses = [
         { cause: "the stack is destroyed", owner: "", volumes: [...new Set(found.flatMap(({ volumes }) => volumes))] },
     ];
-    const cluster = asString(recorded["cluster"]);
-    // A site that a program declares takes consents only from the variable.
-    const { result } = planStackFile(location.file);
-    const confirm = "plan" in result ? result.plan.confirm : undefined;
     const notes = risks.some((risk) => risk.isProtected)
         ? ["run up once before: the state still protects some of them"]
         : [];
-    if (!found.every(({ owner }) => confirms({ cluster, confirm }, "volumes", owner)))
-        throw new UserError(formatRefusal(losses, "nothing was changed", adviseOnLosses(cluster, found), ...notes));
-    process.stderr.write(`warning: ${formatConfirmedLoss(losses)}\n`);
+    if (!found.every(({ owner }) => confirms(site, "volumes", owner)))
+        throw new UserError(
+            formatRefusal(losses, "nothing was changed", adviseOnLosses(site.cluster, found), ...notes),
+        );
+    return [formatConfirmedLoss(losses)];
+}
+
+/** @throws {UserError} if volumes or a workload's data would be lost without a consent */
+export async function checkDestroy(
+    stack: Pick<PulumiStack, "revealResources">,
+    location: StackLocation,
+    sources = liveVolumeSources,
+): Promise<void> {
+    const resources = await readResources(stack);
+    const recorded = resources.find(
+        ({ type, inputs }) => TYPES_WITH_CLUSTER.test(type) && inputs?.["cluster"] !== undefined,
+    )?.inputs;
+    if (recorded === undefined) return;
+    // A site that a program declares takes consents only from the variable.
+    const result = existsSync(location.file) ? planStackFile(location.file).result : undefined;
+    const declared = result !== undefined && "plan" in result ? result : undefined;
+    const site = { cluster: asString(recorded["cluster"]), confirm: declared?.plan.confirm };
+    const data = listMachineData(declared === undefined ? [] : planWorkData(declared.site, declared.plan), resources);
+    const warnings = [...checkMachineData(data, site), ...(await checkVolumes(resources, site, sources))];
+    for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);
 }

@@ -2,18 +2,22 @@
 import { CONSENT_VARIABLE } from "../../common/consent";
 import { Turns } from "../../components/shared/turns";
 import { Requests } from "./gate/requests";
-import { declareSite, type Outcome, Simulation, useSimulatedTime } from "./gate/simulation";
+import {
+    confirming,
+    declareSite,
+    large,
+    listDeleted,
+    type Outcome,
+    refused,
+    Simulation,
+    useSimulatedTime,
+} from "./gate/simulation";
 import { deleteServer } from "./gate/world";
 
 useSimulatedTime();
 
 const site = declareSite();
-const large = { flavor: "large" };
-const confirming = (consent: string) => ({ confirm: `sim:${consent}` });
 const instancesOf = (...hosts: string[]) => ({ replaces: hosts.map((host) => `${host}-instance`) });
-const listDeleted = ({ steps }: Outcome): string[] =>
-    steps.flatMap((step) => /^delete (.+)-instance$/.exec(step)?.[1] ?? []);
-const refused = (reason: RegExp) => ({ errors: [expect.stringMatching(reason)], steps: [] });
 const failing = (pattern: RegExp) => new Requests((_index, title) => (pattern.test(title) ? "403" : undefined));
 
 let deployed: Simulation;
@@ -292,74 +296,6 @@ describe("data", () => {
             isPreview: true,
         });
         expect(errors.join()).toMatch(reason);
-    });
-});
-
-describe("a production's results", () => {
-    const declare = (store: object | undefined, production: object | undefined, more = {}) => {
-        const base = declareSite({ pool: { packages: ["coop-computing-tools"] } });
-        const command = "sim {seed} {events} {output}";
-        const resources = { memMiB: 60, diskMiB: 60 };
-        const pilot = { host: "store1", jobs: 10, eventsPerJob: 2, seed: 1, command, resources, ...production };
-        const store1 = { kind: "openstack", flavor: "small", address: "192.0.2.31", ...store };
-        return {
-            ...base,
-            hosts: { ...base.hosts, ...(store && { store1 }) },
-            frameworks: { workqueue: { roles: ["workqueue"] } },
-            workloads: {
-                workQueue: {
-                    catalog: { hosts: ["m1"] },
-                    members: ["m1"],
-                    sizes: [{ name: "small", memMiB: 100, diskMiB: 100 }],
-                },
-                ...(production && { productions: { pilot } }),
-            },
-            ...more,
-        };
-    };
-    const consent = confirming("data:productions.pilot@store1");
-    const reason = /store1.*the data of productions.pilot[^]*sim:data:productions.pilot@store1/;
-    let producing: Simulation;
-    beforeAll(async () => {
-        producing = await Simulation.deploy(declare({}, {}));
-    });
-    beforeEach(() => {
-        simulation = producing.fork();
-    });
-
-    test("keep their machine from a new flavor, until a consent", async () => {
-        expect((await simulation.up(declare(large, {}), { isPreview: true })).errors[0]).toMatch(reason);
-        expect(await simulation.up(declare(large, {}))).toMatchObject(refused(reason));
-        expect(listDeleted(await simulation.up(declare(large, {}, consent)))).toEqual(["store1"]);
-    });
-
-    test("keep a failed machine, also if the state has only their service", async () => {
-        changeServer("store1", { status: "ERROR" });
-        for (const [urn, { type }] of simulation.state)
-            if (type === "mesos:index:WorkData") simulation.state.delete(urn);
-        expect(await simulation.up(declare({}, {}))).toMatchObject(refused(reason));
-    });
-
-    test("keep a machine that is removed with them, until a consent", async () => {
-        const removal = await simulation.up(declare(undefined, undefined));
-        expect([removal.errors[0], removal.steps]).toEqual([expect.stringMatching(reason), []]);
-        expect(listDeleted(await simulation.up(declare(undefined, undefined, consent)))).toEqual(["store1"]);
-    });
-
-    test("need no consent if they move", async () => {
-        expect(listDeleted(await simulation.up(declare(undefined, { host: "w1" })))).toEqual(["store1"]);
-    });
-
-    test("need no consent on the data volume", async () => {
-        const [store, production] = [{ dataVolume: { sizeGiB: 1, mount: "/data" } }, { dir: "/data/pilot" }];
-        const onVolume = await Simulation.deploy(declare(store, production));
-        expect(listDeleted(await onVolume.up(declare({ ...store, ...large }, production)))).toEqual(["store1"]);
-    });
-
-    test("need no consent if their machine is gone", async () => {
-        const { world } = simulation;
-        deleteServer(world, world.servers.find(({ name }) => name === "store1")?.id ?? "");
-        expect((await simulation.up(declare({}, {}), { refreshes: true, isPreview: true })).errors).toEqual([]);
     });
 });
 

@@ -1,4 +1,5 @@
 /** Interactive analysis: a JupyterLab for each user, and a framework that runs the workers of their Dask clusters. */
+import { formatPath } from "../../site/fieldPath";
 import type { WorkloadsPlan } from "../../site/plan/types";
 import type { Placement } from "../../site/ports";
 import type { SiteConfig } from "../../site/schema";
@@ -59,10 +60,11 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
         plainSecrets: [
             { what: "notebooks' tokens behind the load balancers", reason: "these reach tasks without TLS" },
         ],
-        data: analysts.map(({ name, host, home }) => ({
+        data: analysts.map(({ name, host, home, createsHome }) => ({
             name,
             host,
             path: home,
+            setting: formatPath(["workloads", "analysis", ...(createsHome ? ["homesDir"] : ["users", name, "home"])]),
             app: notebookAppId(name),
             exclude: [],
         })),

@@ -106,6 +106,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
             {
                 host: config.store.host,
                 path: config.store.dir,
+                setting: "workloads.builds.store.dir",
                 app: storeAppId,
                 exclude: ["incoming", "checks/incoming"],
             },

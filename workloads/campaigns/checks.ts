@@ -121,7 +121,7 @@ function checkSeeds({ workloads: { productions } }: SiteConfig, report: Report):
 function checkFolders(site: SiteConfig, report: Report): void {
     const byFolder = groupBy(
         listCampaigns(site),
-        (campaign) => `${campaign.config.host} ${normalize(campaignDir(campaign))}`,
+        (campaign) => `${campaign.config.host} ${normalize(campaignDir(site, campaign))}`,
     );
     for (const [first, ...others] of byFolder.values())
         for (const { kind, name, config } of others)
@@ -130,7 +130,7 @@ function checkFolders(site: SiteConfig, report: Report): void {
                 formatPath(["workloads", kind, name, "dir"]),
                 `${formatPath(["workloads", first.kind, first.name])} has the same folder on ${config.host}`,
                 {
-                    value: campaignDir(first),
+                    value: campaignDir(site, first),
                     fix: "give each campaign its own `dir`, and move its run-* folders there",
                 },
             );

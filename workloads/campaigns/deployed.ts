@@ -5,12 +5,13 @@ import { asObject, asString, type JsonObject } from "../../common/json";
 import { formatPath } from "../../site/fieldPath";
 import type { HostPort } from "../../site/ports";
 import type { SiteConfig } from "../../site/schema";
+import type { ChangedDefault, Upgrade } from "../../site/upgrade/changedDefault";
 import { listDeployedServices } from "../../site/upgrade/deployed";
 import { frameworkPaths } from "../../site/workloads/frameworkHosts";
 import workQueueProgram from "../workQueue/program.json";
 import { describeWorkerEnvironment, type EnvironmentConfig } from "../workQueue/program/workerEnvironment";
 import { campaignPaths } from "./paths";
-import { campaignProjectName, listCampaigns } from "./plan";
+import { campaignDir, campaignProjectName, listCampaigns } from "./plan";
 import { findCommonSeeds, type Seeds, seedsOf } from "./program/settings";
 
 interface DeployedCampaign {
@@ -52,6 +53,23 @@ export const listDeployedPorts = (resources: readonly RecordedResource[]): HostP
             typeof port === "number" ? { path: formatPath(["workloads", kind, name, field]), host, port } : [],
         ),
     );
+
+/** The default of `dir` depends on the host's data volume. Only a move to another host takes the files along. */
+export function findMovedFolders({ site, resources }: Upgrade): ChangedDefault[] {
+    const deployed = listDeployed(resources);
+    return listCampaigns(site).flatMap((campaign) => {
+        const { kind, name, config } = campaign;
+        const here = deployed.find((one) => one.kind === kind && one.name === name && one.host === config.host);
+        // A refresh may have found the settings damaged. A state up to 1.3 has nothing else.
+        const data = resources.find(
+            ({ type, inputs }) => type === "mesos:index:WorkData" && inputs?.["name"] === `${kind}.${name}`,
+        );
+        const [keep, safe] = [here && (here.settings["dir"] ?? data?.inputs?.["path"]), campaignDir(site, campaign)];
+        if (typeof keep !== "string" || keep === safe) return [];
+        const harm = `start a new run, unless you move the contents of ${keep} to ${safe}`;
+        return { path: ["workloads", kind, name, "dir"], keep, safe, harm };
+    });
+}
 
 /** Once the state has forgotten a production, only the campaigns on its host can find its results. */
 function checkRemovedSeeds({ workloads: { productions } }: SiteConfig, deployed: readonly DeployedCampaign[]): Issue[] {

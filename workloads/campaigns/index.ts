@@ -9,7 +9,7 @@ import type { Parts, Workload } from "../../site/workloads/workload";
 import { chainKeySecret } from "../builds/plan/logins";
 import { listCampaignAlerts } from "./alerts";
 import { checkCampaigns } from "./checks";
-import { checkDeployed, listDeployedPorts } from "./deployed";
+import { checkDeployed, findMovedFolders, listDeployedPorts } from "./deployed";
 import { findChangedEncryption, listPlainSecrets } from "./encryption";
 import { checkMixedVersions } from "./mixedVersions";
 import { campaignUnit, NOT_SAVED } from "./paths";
@@ -37,7 +37,8 @@ function listData(site: SiteConfig): WorkloadData[] | undefined {
         const { kind, name, config } = campaign;
         const unit = `${campaignUnit(campaignProjectName(kind, name))}.service`;
         const service = user === undefined ? undefined : { unit, user };
-        return { section: kind, name, host: config.host, path: campaignDir(campaign), service, exclude: NOT_SAVED };
+        const [path, setting] = [campaignDir(site, campaign), formatPath(["workloads", kind, name, "dir"])];
+        return { section: kind, name, host: config.host, path, setting, service, exclude: NOT_SAVED };
     });
     return data.length === 0 ? undefined : data;
 }
@@ -118,7 +119,11 @@ export const campaigns: Workload = {
     fields: campaignFields,
     folders: campaignFolders,
     choose: chooseWorkers,
-    findChangedDefaults: (upgrade) => [...findSharedWorkers(upgrade), ...findChangedEncryption(upgrade)],
+    findChangedDefaults: (upgrade) => [
+        ...findSharedWorkers(upgrade),
+        ...findChangedEncryption(upgrade),
+        ...findMovedFolders(upgrade),
+    ],
     listDeployedPorts,
     checkDeployed,
     rehearsal: { campaigns: dropped(), validations: dropped({}), productions: dropped({}) },

@@ -1,6 +1,7 @@
 /** Plans the managers of validations and productions. */
 import { basename, isAbsolute } from "node:path/posix";
 import { formatPath } from "../../site/fieldPath";
+import { expandRanges } from "../../site/hostRanges";
 import type { PlanContext } from "../../site/plan/context";
 import { DATA_GUARD } from "../../site/plan/dataBackups";
 import { enabledUnit, jsonFile, managedDirectory, managedFile, unitPath } from "../../site/plan/files";
@@ -84,8 +85,17 @@ export function chooseTls(site: SiteConfig, campaign: DeclaredCampaign): Campaig
     return site.masters.tls !== undefined && hasOwnWorkers(site, campaign) ? "wanted" : undefined;
 }
 
-export const campaignDir = ({ kind, name, config }: DeclaredCampaign): string =>
-    config.dir?.replace(/(?<=.)\/+$/, "") ?? `/var/lib/mesos-campaign/${campaignProjectName(kind, name)}`;
+/** The mount point of a host's data volume. */
+function findDataMount({ hosts }: SiteConfig, host: string): string | undefined {
+    for (const [range, entry] of Object.entries(hosts))
+        if (entry.kind === "openstack" && entry.dataVolume !== undefined && expandRanges([range]).includes(host))
+            return entry.dataVolume.mount;
+    return undefined;
+}
+
+export const campaignDir = (site: SiteConfig, { kind, name, config }: DeclaredCampaign): string =>
+    config.dir?.replace(/(?<=.)\/+$/, "") ??
+    `${findDataMount(site, config.host) ?? "/var/lib"}/mesos-campaign/${campaignProjectName(kind, name)}`;
 
 type PortField = keyof typeof PREFERRED_PORTS;
 
@@ -135,7 +145,7 @@ function resolveWork({ kind, name, config }: DeclaredCampaign, site: SiteConfig)
     return {
         ...work,
         inputList: isListCopied ? campaignPaths(project).inputList : work.inputList,
-        inputsFrom: production && campaignDir(production),
+        inputsFrom: production && campaignDir(site, production),
     };
 }
 
@@ -172,7 +182,7 @@ function planCampaign(
     const project = campaignProjectName(kind, name);
     const paths = campaignPaths(project);
     const tokenSecret = campaignTokenSecret(kind, name);
-    const dir = campaignDir(campaign);
+    const dir = campaignDir(site, campaign);
     const { authentication, cctools, systemUser } = workQueue;
     const [port, statusPort] = [portOf(site, campaign, "port"), portOf(site, campaign, "statusPort")];
     const passwordSecret = findPasswordSecret(site, campaign);

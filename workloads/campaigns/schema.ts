@@ -21,7 +21,7 @@ const campaignHostFields = {
     port: openPort("of the manager", PREFERRED_PORTS.port),
     statusPort: openPort("of the campaign's page, metrics and health check", PREFERRED_PORTS.statusPort),
     dir: absolutePath(
-        "Folder for the results and for the data that an interrupted run needs to continue. Default: `/var/lib/mesos-campaign/KIND-NAME`.",
+        "Folder for the results and for the data that an interrupted run needs to continue. Default: `mesos-campaign/KIND-NAME` on the host's data volume, or else in `/var/lib`.",
     ).optional(),
     ownWorkers: z
         .boolean()

@@ -27,6 +27,8 @@ export interface Recorded extends RecordedResource {
 export interface RunOptions {
     readonly isPreview?: boolean;
     readonly refreshes?: boolean;
+    /** The program cannot read the state. */
+    readonly hidesState?: boolean;
     /** Names of resources, as for `--replace`. */
     readonly replaces?: readonly string[];
 }

@@ -4,10 +4,12 @@ import { checkCloud } from "../../../provider/functions/checkCloud";
 import { checkVolumes } from "../../../provider/functions/checkVolumes";
 import { clearLeftovers } from "../../../provider/functions/clearLeftovers";
 import { surveyCloud } from "../../../provider/functions/surveyCloud";
+import { setVerdict } from "../../../provider/gate/consent";
 import { hostConfigType } from "../../../provider/resources/hostConfig";
 import { lookupType } from "../../../provider/resources/lookup";
 import { machineType } from "../../../provider/resources/machine";
 import { keptInState, type PluginFunction, type ResourceType } from "../../../provider/resources/resource";
+import { workDataType } from "../../../provider/resources/workData";
 import { hostDependencies } from "../../../provider/rollout/tiers";
 import { usedRamMiB } from "../../fakes/openstack";
 import type { Requests } from "./requests";
@@ -91,12 +93,16 @@ function instanceType(world: World, requests: Requests): ResourceType {
 
 /** For one run. */
 export function startPlugins(world: World, requests: Requests): Plugins {
+    setVerdict(undefined);
     const clients = connectSite(world, requests);
     const { ssh } = clients;
     const openstack = () => connectCloud(world, requests);
+    const workData = workDataType({ ssh, connectMarathon: () => failCloud("403") });
     const types: Record<string, ResourceType> = {
         "mesos:index:HostConfig": hostConfigType(hostDependencies(clients)),
         "mesos:index:Machine": machineType({ ssh, openstack }),
+        // The hosts have no files to move.
+        "mesos:index:WorkData": { ...constant, delete: (...args) => workData.delete(...args) },
         "mesos:index:CloudProject": {
             ...constant,
             create: ({ project = "" }) =>

@@ -19,7 +19,7 @@ import { type Plugins, startPlugins } from "./plugins";
 import { pause, Requests } from "./requests";
 import { createWorld, listServing, type World } from "./world";
 
-let mockState: readonly Recorded[] = [];
+let mockState: readonly Recorded[] | Error = [];
 jest.mock("../../../components/shared/ownState", () => ({
     ...jest.requireActual<object>("../../../components/shared/ownState"),
     hasEngine: () => true,
@@ -97,6 +97,12 @@ export interface Outcome extends Pick<Engine, "errors" | "steps" | "facts" | "de
     readonly fewest: Fewest;
 }
 
+export const large = { flavor: "large" };
+export const confirming = (consent: string) => ({ confirm: `sim:${consent}` });
+export const listDeleted = ({ steps }: Outcome): string[] =>
+    steps.flatMap((step) => /^delete (.+)-instance$/.exec(step)?.[1] ?? []);
+export const refused = (reason: RegExp) => ({ errors: [expect.stringMatching(reason)], steps: [] });
+
 async function runProgram(site: object, engine: Engine, plugins: Plugins, isPreview: boolean): Promise<void> {
     mockRefuse = (error) => engine.attempt(() => Promise.reject(error));
     const call = ({ token, inputs }: sdk.runtime.MockCallArgs) =>
@@ -173,7 +179,7 @@ export class Simulation {
         Error.stackTraceLimit = 0;
         const run = async (): Promise<void> => {
             // The real engine saves the result of a refresh only with the first change.
-            mockState = [...this.state.values()];
+            mockState = options.hidesState === true ? new Error("no answer") : [...this.state.values()];
             await engine.attempt(() => engine.refresh());
             await withLocalStorage(() => runProgram(site, engine, plugins, isPreview));
             await engine.attempt(() => engine.deleteUndeclared());

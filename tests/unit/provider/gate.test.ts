@@ -43,7 +43,10 @@ function openGate(...replaced: HostConfigInputs[]) {
     };
 }
 
-beforeEach(() => jest.replaceProperty(process, "env", { ...process.env, PULUMI_MESOS_RUN: "" }));
+beforeEach(() => {
+    jest.replaceProperty(process, "env", { ...process.env, PULUMI_MESOS_RUN: "" });
+    setVerdict({ emptyApps: [], machineData: [] });
+});
 afterEach(() => {
     jest.restoreAllMocks();
     setVerdict(undefined);

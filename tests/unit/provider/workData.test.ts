@@ -15,6 +15,7 @@ interface Host {
     /** Its files continue the backups. */
     hasSeries?: boolean;
     hasNewerFiles?: boolean;
+    isRestored?: boolean;
 }
 
 let mockHosts: Record<"a" | "b", Host>;
@@ -53,6 +54,7 @@ jest.mock("../../../provider/host/workData", () => ({
         public restoreLatest = () =>
             this.on((host) => {
                 if (mockSnapshot === undefined) return null;
+                if (host.isRestored) return { id: "1", dateMs: 0, isRestored: true };
                 if (host.hasNewerFiles) return { id: "1", dateMs: 0, newerFiles: 1 };
                 Object.assign(host, { files: mockSnapshot, hasSeries: true });
                 return { id: "1", dateMs: 0, former: "" };
@@ -140,6 +142,12 @@ test.each(["ab", "ba"])("a move that has failed is taken back to the declared on
     expect(findDeployedHost(data, resources)?.host).toBe("a");
 });
 
+test("the data moves although the program cannot read the state", async () => {
+    const { deployed: _, ...inputs } = on("b", { ...SERVICE, mayBeDeployed: true });
+    await type.update("id", on("a", SERVICE), inputs, false, createContext());
+    expect(mockHosts.b.files).toBe("latest");
+});
+
 test("a state of version 1.3 is moved too", async () => {
     await type.create(on("b", SERVICE), false, createContext({}));
     expect(mockHosts.b.files).toBe("latest");
@@ -160,11 +168,22 @@ describe.each([
         expect(mockHosts.b.files).toBe("saved");
     });
 
-    test("files that a restore has put on the new host stay", async () => {
-        mockHosts.b = { files: "restored", hasSeries: true };
-        for (const isPreview of [true, false]) await move({ ...SERVICE, backup: "mc" }, isPreview);
-        expect(mockHosts.b.files).toBe("restored");
-        expect(lines.filter((line) => line.includes("continues with the files that b has"))).toHaveLength(2);
+    test("files that a restore has put on the new host stay, and those of an earlier move do not", async () => {
+        mockHosts.b = { files: "restored", hasSeries: true, isRestored: true };
+        await move({ ...SERVICE, backup: "mc" });
+        expect([mockHosts.b.files, lines.at(-1)]).toEqual(["restored", expect.stringContaining("were restored on b")]);
+        mockHosts.b = { files: "stale", hasSeries: true };
+        await move({ ...SERVICE, backup: "mc" });
+        expect(mockHosts.b.files).toBe("saved");
+    });
+
+    test("without a snapshot, files on the new host are used only with a consent", async () => {
+        [mockSnapshot, mockHosts.b] = [undefined, { files: "stale", hasSeries: true }];
+        for (const run of [() => move(SERVICE, true), () => move(SERVICE), () => move({ ...SERVICE, backup: "mc" })])
+            await expect(run()).rejects.toThrow(new RegExp(`may be outdated[^]*${CONSENT}`));
+        updateRunContext({ consents: [CONSENT] });
+        await move(SERVICE);
+        expect(lines.at(-1)).toContain("continues with the files that b has");
     });
 
     test("an app gives up the instance that waits for that host, but not if the move is refused", async () => {
@@ -185,7 +204,7 @@ describe.each([
     });
 
     test("files that are newer than the snapshot are neither replaced nor accepted unasked", async () => {
-        mockHosts.b = { files: "unknown", hasNewerFiles: true };
+        mockHosts.b = { files: "unknown", hasNewerFiles: true, hasSeries: true };
         await expect(move({ ...SERVICE, backup: "mc" })).rejects.toThrow("--replace mc@b");
         updateRunContext({ consents: [CONSENT] });
         await move({ ...SERVICE, backup: "mc" });

@@ -77,6 +77,35 @@ def test_a_host_that_takes_its_work_back_writes_backups_again(monkeypatch: pytes
         require_current(second, store)
 
 
+@pytest.mark.parametrize(
+    ("mark", "is_given_up", "newer_files", "outcome"),
+    [
+        (None, False, 1, "newerFiles"),
+        # Left from a move whose claim has not reached the store.
+        ({"generation": 1}, False, 1, "newerFiles"),
+        ({"generation": 1}, False, 0, "former"),
+        ({"generation": 1}, True, 1, "former"),
+        ({"generation": 6000, "restoredId": "a"}, False, 1, "isRestored"),
+        ({"generation": 4000, "restoredId": "a"}, False, 1, "newerFiles"),
+        ({"generation": 6000, "restoredId": "a"}, True, 0, "former"),
+    ],
+)
+def test_files_on_the_new_host_stay_unasked_only_as_restored(
+    monkeypatch: pytest.MonkeyPatch, mark: Any, is_given_up: bool, newer_files: int, outcome: str
+) -> None:
+    os.mkdir("data")
+    for name in ("data/rows", "settings"):
+        Path(name).touch()
+        os.utime(name, (5, 5))
+    snapshot = {"id": "b", "dateMs": 2000, "timeMs": 2000, "isApart": False}
+    history = types.SimpleNamespace(list_snapshots=lambda: [snapshot], is_given_up=lambda *_: is_given_up)
+    restore = types.SimpleNamespace(place={}, probe=lambda: newer_files, run=lambda: "aside")
+    for name, value in (("Claims", None), ("History", history), ("Restore", restore), ("read_mark", mark)):
+        monkeypatch.setattr(mesos_arrival, name, lambda *_, found=value: found)
+    arrival = mesos_arrival.restore_latest({"host": "b", "path": "data", "file": "settings"})
+    assert set(arrival or {}) == {"id", "dateMs", outcome}
+
+
 class TestGuard:
     @pytest.fixture(autouse=True)
     def host(self, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
