@@ -13,7 +13,7 @@ import { type Leader, LeaderFinder, type MasterAddress } from "./leader";
 import { changeInTurn, windowsIn, withoutMachine } from "./maintenance";
 import { type MasterHealth, readMasterHealth } from "./masterHealth";
 import { type MesosRequest, type MesosResponse, type MesosTransport, NotSentError, requestMesos } from "./request";
-import { hasServiceLabel } from "./tasks";
+import { readDrainLabels } from "./tasks";
 
 export type { MasterAddress, MasterHealth };
 
@@ -29,6 +29,8 @@ export interface Agent {
     readonly version?: string;
     /** All of them, with reservations and volumes, in the form of the operator API. */
     readonly resources?: readonly JsonObject[];
+    /** With its attributes and fault domain, in the same form. */
+    readonly info?: JsonObject;
 }
 
 /** A task that has not ended, or whose end its framework has not acknowledged. */
@@ -40,6 +42,8 @@ export interface HeldTask {
     readonly state: string;
     /** A label says that it does not end by itself. */
     readonly isService?: true | undefined;
+    /** The agent to which a label says that its scheduler is pinned. */
+    readonly schedulerHost?: string | undefined;
 }
 
 /** A framework that has not ended. */
@@ -119,6 +123,7 @@ function toAgent(agent: ApiAgent): Agent {
         drain: agent.drain_info?.state,
         registration: `${id.value} ${registeredNs}`,
         resources: agent.total_resources,
+        info: agent.agent_info,
         ...(agent.version !== undefined && { version: agent.version }),
     };
 }
@@ -309,11 +314,12 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
         const { tasks, frameworks } = await agentRequests.run(() => agent.listTasks("held"));
         return tasks
             .filter((task) => task.agentId === agentId)
-            .map(({ id, frameworkId, state, isService }) => ({
+            .map(({ id, frameworkId, state, isService, schedulerHost }) => ({
                 id,
                 framework: frameworks.get(frameworkId) ?? frameworkId,
                 state,
                 isService,
+                schedulerHost,
             }));
     }
 
@@ -329,7 +335,7 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
                 id: id.value,
                 framework: names.get(framework.value) ?? framework.value,
                 state,
-                isService: hasServiceLabel(labels) || undefined,
+                ...readDrainLabels(labels),
             }));
     }
 

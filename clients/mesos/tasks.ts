@@ -37,6 +37,8 @@ export interface MesosTask {
     readonly requested: TaskAmounts;
     /** It has the {@link SERVICE_LABEL}. */
     readonly isService?: true | undefined;
+    /** See {@link SCHEDULER_HOST_LABEL}. */
+    readonly schedulerHost?: string | undefined;
 }
 
 export interface TaskListing {
@@ -54,10 +56,21 @@ export const isEndedState = (state: string): boolean =>
 /** Marks a task that does not end by itself, so that a drain does not wait for it. */
 export const SERVICE_LABEL = { key: "pulumi-mesos-service", value: "true" } as const;
 
-export const hasServiceLabel = (labels: unknown): boolean =>
-    objectsIn(asObject(labels)["labels"]).some(
-        ({ key, value }) => key === SERVICE_LABEL.key && value === SERVICE_LABEL.value,
-    );
+/**
+ * Names the agent to which the task's scheduler is pinned, as a task of its own. A drain of that agent ends the task before its scheduler,
+ * and finds its processes by the variable `MESOS_TASK_ID`.
+ */
+export const SCHEDULER_HOST_LABEL = "pulumi-mesos-scheduler-host";
+
+/** What a task's labels tell a drain. */
+export function readDrainLabels(labels: unknown): Pick<MesosTask, "isService" | "schedulerHost"> {
+    const read = (name: string): string =>
+        asString(objectsIn(asObject(labels)["labels"]).find(({ key }) => key === name)?.["value"]);
+    return {
+        isService: read(SERVICE_LABEL.key) === SERVICE_LABEL.value || undefined,
+        schedulerHost: read(SCHEDULER_HOST_LABEL) || undefined,
+    };
+}
 
 export const idOf = (id: unknown): string => asString(asObject(id)["value"]);
 
@@ -101,7 +114,7 @@ function parseTask(task: JsonObject): MesosTask {
         endedMs: hasEnded ? toMs(last) : undefined,
         message: asString(last?.["message"]),
         reason: asString(last?.["reason"]),
-        isService: hasServiceLabel(task["labels"]) || undefined,
+        ...readDrainLabels(task["labels"]),
         requested: { cpus: sumOf(task["resources"], "cpus"), memMiB: sumOf(task["resources"], "mem") },
     };
 }

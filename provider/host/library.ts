@@ -18,7 +18,8 @@ type Module =
     | "host_repair"
     | "host_simulate"
     | "host_survey"
-    | "host_system";
+    | "host_system"
+    | "host_tasks";
 
 export interface HostProgram extends Omit<RunOptions, "stdin">, Pick<PythonProgram, "isBrief"> {
     /** Besides host_state.py and what it imports. @default - none */

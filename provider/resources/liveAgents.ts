@@ -1,7 +1,8 @@
 /** Running agents as the masters report them: a preview checks apps against them where the stack declares no agents. */
 import type { Capacity, Demand } from "../../clients/marathon/definitions";
 import { formatAttribute } from "../../clients/mesos/attributes";
-import type { OperatorApi } from "../../clients/mesos/client";
+import type { Agent, OperatorApi } from "../../clients/mesos/client";
+import { allowsAgent, allowsAnother } from "../../clients/placement/agents";
 import { rolesOf } from "../../clients/placement/rule";
 import { asNumber, asString, type JsonObject, asObject, objectsIn } from "../../common/json";
 import type { NumberRange } from "../../common/ranges";
@@ -52,6 +53,18 @@ function capacityOf(agent: LiveAgent, roles: ReadonlySet<string>): Capacity {
 /** The agents in the form that `checkFit` takes. */
 export const capacitiesFor = (agents: readonly LiveAgent[], demand: Demand): Capacity[] =>
     agents.map((agent) => capacityOf(agent, rolesOf(demand)));
+
+/** Whether the constraints allow one more instance on one of the other agents, while one runs on this agent. */
+export function allowsElsewhere({ constraints }: Demand, own: Agent, others: readonly Agent[]): boolean {
+    const describe = ({ info = {} }: Agent): Capacity => capacityOf({ agent_info: info }, new Set());
+    const placed = [describe(own)];
+    return others.map(describe).some((other) =>
+        // The room in a group depends on all instances.
+        constraints.every((one) =>
+            one.operator === "GROUP_BY" ? allowsAgent(one, other) : allowsAnother(one, other, placed, 1),
+        ),
+    );
+}
 
 /** Agents that accept tasks now; undefined when no master answers in time. */
 export async function readLiveAgents(api: OperatorApi, timeoutMs: number): Promise<readonly LiveAgent[] | undefined> {

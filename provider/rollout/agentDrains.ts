@@ -10,8 +10,10 @@ import { hasConsent } from "../gate/consent";
 import type { Gate } from "../gate/gate";
 import { unknownError } from "../gate/unknown";
 import type { HostConfigInputs } from "../host/config";
+import { allowsElsewhere } from "../resources/liveAgents";
 import { serviceOf } from "./agentEffects";
 import { drainError, isForgotten } from "./drainErrors";
+import { awaitsStoppedSchedulers, endOwnTasks, type TaskEnder } from "./hostedSchedulers";
 import type { ServiceMover } from "./moving";
 import { waitForRunningWork } from "./runningWork";
 import type { PreparedHost } from "./strategy";
@@ -33,12 +35,9 @@ const cannotDrain = (version: string | undefined): boolean =>
 /** Whether the agent was told to take no more tasks. */
 export const isDeactivated = ({ deactivated, drain }: Agent): boolean => deactivated || drain !== undefined;
 
-/**
- * The master does not notice that a drain is over when the last tasks leave with their framework's teardown. Another DRAIN_AGENT makes
- * it look (the callers of `checkAndTransitionDrainingAgent` in Mesos' src/master).
- */
-async function endStuckDrain(client: MesosClient, agentId: string, graceSec: number): Promise<void> {
-    if ((await client.listTasks(agentId)).length === 0) await client.drainAgent(agentId, graceSec);
+/** What a drain does with tasks before Mesos ends the rest. */
+export interface AgentWork extends ServiceMover {
+    readonly endTasks: TaskEnder;
 }
 
 export class AgentDrainer {
@@ -47,7 +46,7 @@ export class AgentDrainer {
 
     public constructor(
         private readonly connect: (config: HostConfigInputs) => MesosClient,
-        private readonly serviceMover: ServiceMover,
+        private readonly work: AgentWork,
         private readonly gate: Pick<Gate, "listReplaced">,
         private readonly clock: Clock,
     ) {}
@@ -83,6 +82,7 @@ export class AgentDrainer {
         }
         await this.moveServices(host, client, agent);
         await waitForRunningWork(host, { client, agentId: agent.id }, deadlineMs, this.clock);
+        await endOwnTasks(host, { client, agent, endTasks: this.work.endTasks }, this.clock);
     }
 
     /** Starts the agent's Marathon tasks elsewhere before the drain ends them. */
@@ -93,12 +93,14 @@ export class AgentDrainer {
         const tasks = await lookUp(client.listTasks(agent.id));
         if (tasks.kind === "known" && !tasks.value.some(({ id }) => MARATHON_TASK.test(id))) return;
         try {
-            await this.serviceMover.moveServices(marathon, {
+            await this.work.moveServices(marathon, {
                 agentId: agent.id,
                 resumed: !this.deactivated.has(agent.id),
                 timeoutSec: host.config.rollout.healthTimeoutSec,
-                hasOthers: async () =>
-                    (await client.listAgents()).some((other) => other.active && !isDeactivated(other)),
+                async hasOthers(demand) {
+                    const others = (await client.listAgents()).filter((other) => other.active && !isDeactivated(other));
+                    return demand === undefined ? others.length > 0 : allowsElsewhere(demand, agent, others);
+                },
                 info: (line) => host.info(line),
                 warn: (line) => host.warn(line),
             });
@@ -139,7 +141,7 @@ export class AgentDrainer {
             if (agent.active || agent.deactivated) await this.vacateAgent(host, client, agent);
             await client.drainAgent(agent.id, drainGraceSec);
         }
-        await this.waitUntilDrained(host, agent.id, drainGraceSec);
+        await this.waitUntilDrained(host, agent.id, drainGraceSec, "empty");
         host.info("drained");
     }
 
@@ -151,7 +153,13 @@ export class AgentDrainer {
         return [version, agent?.version].find(cannotDrain);
     }
 
-    private async waitUntilDrained(host: PreparedHost, agentId: string, graceSec: number): Promise<void> {
+    /** @param goal `empty` does not wait for a scheduler that another drain has stopped */
+    private async waitUntilDrained(
+        host: PreparedHost,
+        agentId: string,
+        graceSec: number,
+        goal: "empty" | "acknowledged",
+    ): Promise<void> {
         const client = this.connect(host.config);
         let checkedMs = this.clock.now();
         const isDrained = async (): Promise<true | undefined> => {
@@ -161,7 +169,11 @@ export class AgentDrainer {
             const now = agents?.find(({ id }) => id === agentId);
             if (now?.drain === "DRAINING" && this.clock.now() - checkedMs >= STUCK_DRAIN_MS) {
                 checkedMs = this.clock.now();
-                await endStuckDrain(client, agentId, graceSec).catch(() => undefined);
+                const tasks = await client.listTasks(agentId).catch(() => undefined);
+                if (goal === "empty" && awaitsStoppedSchedulers(tasks ?? [], agents ?? [])) return true;
+                // The master does not notice that a drain is over when the last tasks leave with their framework's teardown. Another
+                // DRAIN_AGENT makes it look (the callers of `checkAndTransitionDrainingAgent` in Mesos' src/master).
+                if (tasks?.length === 0) await client.drainAgent(agentId, graceSec).catch(() => undefined);
             }
             return agents !== undefined && (now === undefined || now.drain === "DRAINED") ? true : undefined;
         };
@@ -180,6 +192,6 @@ export class AgentDrainer {
         if (agent?.drain !== "DRAINING") return;
         const graceSec = [host.config, host.before ?? host.config].map((config) => serviceOf(config).drainGraceSec);
         host.info("is still being drained, and takes tasks again when its present tasks have ended");
-        await this.waitUntilDrained(host, agent.id, Math.max(...graceSec));
+        await this.waitUntilDrained(host, agent.id, Math.max(...graceSec), "acknowledged");
     }
 }

@@ -12,13 +12,12 @@ import type { Gate } from "../gate/gate";
 import { unknownError } from "../gate/unknown";
 import type { HostConfigInputs } from "../host/config";
 import { agentIdentityPaths } from "../host/inspect";
-import { AgentDrainer, FIRST_DRAINING, isDeactivated } from "./agentDrains";
+import { AgentDrainer, type AgentWork, FIRST_DRAINING, isDeactivated } from "./agentDrains";
 import { findReplacedKey, findStrandedExecutors, newIdReason, previewAgentChange, serviceOf } from "./agentEffects";
 import type { AgentTester } from "./agentTest";
 import { findUnfitReservations, refuseAgentLoss } from "./agentVolumes";
 import { isForgotten, removalError } from "./drainErrors";
 import { MissedPings } from "./missedPings";
-import type { ServiceMover } from "./moving";
 import { planPoolWaves, type Role } from "./order";
 import { healthError, type ObservedService, type PreparedHost, type Strategy, waitForHost } from "./strategy";
 
@@ -42,13 +41,13 @@ export class AgentStrategy implements Strategy {
 
     public constructor(
         private readonly connect: (config: HostConfigInputs) => MesosClient,
-        serviceMover: ServiceMover,
+        work: AgentWork,
         private readonly gate: Pick<Gate, "budget" | "listReplaced">,
         private readonly clock: Clock = realClock,
         private readonly tester?: Pick<AgentTester, "testAgent">,
     ) {
         this.missedPings = new MissedPings(clock);
-        this.drainer = new AgentDrainer(connect, serviceMover, gate, clock);
+        this.drainer = new AgentDrainer(connect, work, gate, clock);
     }
 
     public async readRoles(configs: readonly HostConfigInputs[]): Promise<ReadonlyMap<string, Role>> {

@@ -6,7 +6,7 @@
  */
 import { type Endpoint, HttpError } from "../../clients/http/group";
 import type { Accepted } from "../../clients/marathon/changes";
-import { type App, maxExtraInstances } from "../../clients/marathon/definitions";
+import { type App, type Demand, demandOfApp, demandOfPod, maxExtraInstances } from "../../clients/marathon/definitions";
 import { outgrowsGroups } from "../../clients/marathon/definitions/upgrade";
 import { explainDelay } from "../../clients/marathon/progress";
 import type { AppStatus } from "../../clients/marathon/status";
@@ -22,8 +22,8 @@ export interface DepartingAgent {
     readonly resumed: boolean;
     /** Longest time for its tasks to serve elsewhere, seconds. */
     readonly timeoutSec: number;
-    /** Whether any other agent takes tasks. */
-    readonly hasOthers: () => Promise<boolean>;
+    /** Whether any other agent takes tasks. @param demand only those count that its constraints allow */
+    readonly hasOthers: (demand?: Demand) => Promise<boolean>;
     readonly info: (line: string) => void;
     readonly warn: (line: string) => void;
 }
@@ -77,6 +77,14 @@ class Move {
         const { id, tasks } = this.placed;
         const running = await this.readRunning();
         if (running === undefined) return;
+        // Undoing a futile scaling would end the app now, although the agent's running work may need it.
+        const demand = (this.placed.kind === "app" ? demandOfApp : demandOfPod)(running.definition as App);
+        if (!(await this.agent.hasOthers(demand))) {
+            this.agent.warn(
+                `${id} will be short of ${countInstances(tasks.length)}: its constraints allow no other agent`,
+            );
+            return;
+        }
         const batchSize = maxExtraInstances(running.definition);
         const declared = await this.readDeclared(running);
         const facts = await this.connection.client.getFacts();

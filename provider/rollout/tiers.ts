@@ -11,9 +11,11 @@ import type { HostConfigInputs } from "../host/config";
 import { getOrCreate } from "../resources/connections";
 import type { HostConfigDependencies } from "../resources/hostConfig";
 import { type AccessClient, accessStrategy, timerStrategy } from "./access";
+import type { AgentWork } from "./agentDrains";
 import { AgentStrategy } from "./agents";
 import type { AgentTester } from "./agentTest";
 import type { Tools } from "./batch";
+import { createTaskEnder } from "./hostedSchedulers";
 import { MasterQuorum } from "./masters";
 import type { ServiceMover } from "./moving";
 import { OrderPreview } from "./orderPreview";
@@ -53,7 +55,8 @@ export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfi
             findTier(config).strategy.listAgentsCached?.(config) ?? connectMesos(config).listAgents(),
         findQuorumRefusal: async (config) => findTier(config).strategy.refuseAbsence?.(config),
     });
-    const serviceMover: ServiceMover = {
+    const agentWork: AgentWork = {
+        endTasks: createTaskEnder(clients.ssh),
         async moveServices(marathon, agent) {
             // The same run may be restarting Marathon, which moves nothing meanwhile.
             for (const { kind, tier } of tiers.values()) if (kind === "marathon") await tier.waitUntilIdle();
@@ -70,7 +73,7 @@ export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfi
                 ),
             leader: (_, startGate) =>
                 new SchedulerStrategy(clients.schedulers, connectMesos, zookeeper, realClock, startGate),
-            agent: () => new AgentStrategy(connectMesos, serviceMover, gate, realClock, clients.agentTester),
+            agent: () => new AgentStrategy(connectMesos, agentWork, gate, realClock, clients.agentTester),
             independent: () => accessStrategy(clients.access),
             timer: timerStrategy,
         };

@@ -18,6 +18,8 @@ export interface MesosAgent {
     /** Raise it to let the agent register again. */
     registeredAt: number;
     resources: JsonObject[];
+    /** @default - none */
+    readonly attributes?: Readonly<Record<string, string>>;
 }
 
 export interface MesosFramework {
@@ -189,7 +191,13 @@ export class FakeMesos {
             case "GET_AGENTS":
                 return {
                     agents: this.listAgents().map(([hostname, agent]) => ({
-                        agent_info: { id: { value: agent.id }, hostname },
+                        agent_info: {
+                            id: { value: agent.id },
+                            hostname,
+                            attributes:
+                                agent.attributes &&
+                                Object.entries(agent.attributes).map(([name, value]) => ({ name, text: { value } })),
+                        },
                         active: isActive(agent),
                         deactivated: agent.isDeactivated,
                         drain_info: agent.drain && { state: agent.drain },

@@ -1,8 +1,8 @@
 import { SERVICE_LABEL } from "../../../clients/mesos/tasks";
 import type { Clock } from "../../../common/clock";
 import { AgentBudget } from "../../../provider/gate/budget";
+import type { AgentWork } from "../../../provider/rollout/agentDrains";
 import { AgentStrategy } from "../../../provider/rollout/agents";
-import type { ServiceMover } from "../../../provider/rollout/moving";
 import type { PreparedHost } from "../../../provider/rollout/strategy";
 import type { AgentService } from "../../../site/plan/types";
 import { agentService, hostConfig, observation } from "../../fakes/host";
@@ -34,7 +34,8 @@ function setUp(onPoll: (master: FakeMesos, polls: number, nowMs: number) => void
             return Promise.resolve();
         },
     };
-    const services: ServiceMover = {
+    const services: AgentWork = {
+        endTasks: () => Promise.resolve(),
         async moveServices([marathon], { agentId, resumed, hasOthers }) {
             const way = `${marathon?.urls.join() ?? ""}${resumed ? ", resumed" : ""}${(await hasOthers()) ? "" : ", alone"}`;
             master.changes.push(`move ${agentId} by ${way}`);

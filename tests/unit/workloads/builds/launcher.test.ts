@@ -33,8 +33,12 @@ const { site, plan } = planned;
 let dir: string;
 beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), "launcher-"));
+    process.env["HOST"] = "store1";
 });
-afterEach(() => rmSync(dir, { recursive: true }));
+afterEach(() => {
+    rmSync(dir, { recursive: true });
+    delete process.env["HOST"];
+});
 
 describe("a schedule at 01:00 in Zurich", () => {
     const DAILY = "builds.daily.el9";
@@ -163,6 +167,7 @@ describe("with Mesos", () => {
         const parse = (text: string) => buildSchema.parse(JSON.parse(text));
         expect(parse(variableOf(task, "MESOS_BUILD"))).toEqual(parse(env.MESOS_BUILD));
         expect(variableOf(task, "MESOS_TASK_ID")).toBe(task.task_id.value);
+        expect(task.labels).toEqual({ labels: [{ key: "pulumi-mesos-scheduler-host", value: "store1" }] });
     });
 
     test("a run waits for its pool and for the end of maintenance, and says so to filling work and to `status`", async () => {

@@ -1,6 +1,7 @@
 /** The store as a framework of Mesos. */
 import { existsSync, readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
+import { SCHEDULER_HOST_LABEL } from "../../../../clients/mesos/tasks";
 import { type FrameworkIdStore, killPolicy } from "../../../../clients/scheduler";
 import { containerInfo } from "../../../../programs/service/containers";
 import { type FrameworkParts, type TaskDescription, TaskFramework } from "../../../../programs/service/framework";
@@ -58,8 +59,11 @@ export class BuildFramework extends TaskFramework<BuildTask, MissingBuild, Build
             // Marathon and Metronome set it, Mesos does not.
             { name: "MESOS_TASK_ID", value: id },
         ];
+        // Marathon names the store's agent there.
+        const host = process.env["HOST"];
         return {
             name: run.job,
+            labels: host === undefined ? undefined : { labels: [{ key: SCHEDULER_HOST_LABEL, value: host }] },
             command: { shell: true, value: job.command, user: job.user, environment: { variables } },
             kill_policy: killPolicy(KILL_GRACE_SEC),
             container: containerInfo(undefined, []),
