@@ -14,6 +14,7 @@ import { checkRemovals } from "./functions/checkRemovals";
 import { checkSecrets } from "./functions/checkSecrets";
 import { checkVolumes } from "./functions/checkVolumes";
 import { clearLeftovers } from "./functions/clearLeftovers";
+import { closeAgents } from "./functions/closeAgents";
 import { listRefreshed } from "./functions/listRefreshed";
 import { readRoom } from "./functions/readRoom";
 import { surveyCloud } from "./functions/surveyCloud";
@@ -95,6 +96,7 @@ async function startPlugin(): Promise<void> {
             checkSecrets: checkSecrets(sessionSsh),
             checkVolumes: checkVolumes(liveVolumeSources),
             clearLeftovers: clearLeftovers(openSession),
+            closeAgents: closeAgents(dependencies),
             listRefreshed,
             noteServer: presentServers.noteServer,
             readRoom: readRoom(readServiceStatus),

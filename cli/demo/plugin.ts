@@ -19,6 +19,7 @@ const server = new ProviderServer({
         checkRemovals: () => Promise.resolve({}),
         checkSecrets: () => Promise.resolve({}),
         checkVolumes: () => Promise.resolve({}),
+        closeAgents: () => Promise.resolve({}),
         listRefreshed: () => Promise.resolve({}),
         noteServer: () => Promise.resolve({}),
     },

@@ -1,6 +1,7 @@
 /** The resources of planned masters. */
 import type * as pulumi from "@pulumi/pulumi";
 import type { HostSpec, StatePlan } from "../../site/plan/types";
+import { findLeavingMembers } from "../shared/departures";
 import { createHostConfig, hostDependencies, type SiteContext } from "../shared/serviceHost";
 import type { IZooKeeperEnsemble } from "../zookeeper/ensemble";
 import { createStateOwner } from "../zookeeper/stateOwner";
@@ -34,7 +35,8 @@ export function createMasters(
     { members, state, endpoints, zookeeper, site }: MesosMastersArgs,
 ): IMesosMasters {
     const dependsOn = [...zookeeper.ready, ...hostDependencies(members, site)];
-    const ready = members.map((member) => createHostConfig(member, site, { parent, dependsOn }));
+    const leaving = findLeavingMembers(members, parent);
+    const ready = members.map((member) => createHostConfig(member, site, { parent, dependsOn }, { leaving }));
     if (state !== undefined) createStateOwner("masters", state, members, site, { parent, dependsOn: ready });
     return { endpoints, ready };
 }

@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { formatCommand } from "../../common/commandText";
 import { GeneratedSecret, type GeneratedSecretArgs } from "../../provider/sdk";
 import { CHOICES } from "../../site/deployed/choices";
+import { DEPARTURES, type Departures } from "../../site/deployed/departures";
 import { FORMER_SERVICES, type FormerService } from "../../site/deployed/formerServices";
 import type { LeavingServer } from "../../site/deployed/leaving";
 import { SECRETS_TYPE, SITE_RECORD } from "../../site/deployed/record";
@@ -46,6 +47,7 @@ export class SiteSecrets extends pulumi.ComponentResource {
      * @param record makes the site's record, which is kept here because every site has this component
      * @param choices recorded for the same reason. @default - they are unknown
      * @param formerServices recorded for the same reason. @default - none
+     * @param departures recorded for the same reason. @default - none
      */
     public constructor(
         name: string,
@@ -57,6 +59,7 @@ export class SiteSecrets extends pulumi.ComponentResource {
         record?: (secrets: SiteSecrets) => object,
         choices?: readonly string[],
         formerServices?: Promise<readonly FormerService[] | undefined>,
+        departures?: Departures,
     ) {
         super(SECRETS_TYPE, name, {}, opts);
         const notRenewable: string[] = [];
@@ -72,7 +75,12 @@ export class SiteSecrets extends pulumi.ComponentResource {
             );
         }
         for (const [mark, value] of created) this.values.set(mark, value);
-        this.registerOutputs({ [SITE_RECORD]: record?.(this), [CHOICES]: choices, [FORMER_SERVICES]: formerServices });
+        this.registerOutputs({
+            [SITE_RECORD]: record?.(this),
+            [CHOICES]: choices,
+            [FORMER_SERVICES]: formerServices,
+            [DEPARTURES]: departures,
+        });
     }
 
     private generate(name: string, args: GeneratedSecretArgs): pulumi.Output<string> {

@@ -2,6 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { packInputs } from "../../provider/packedInputs";
 import { type ConnectionArgs, HostConfig, type HostConfigArgs, type ServerArgs } from "../../provider/sdk";
+import type { Departures } from "../../site/deployed/departures";
 import { isEstablished } from "../../site/deployed/established";
 import { findStateSecret } from "../../site/deployed/leaving";
 import type { DeployedPackages } from "../../site/deployed/packages";
@@ -25,6 +26,8 @@ export interface SiteContext {
     readonly secrets: SiteSecrets;
     /** @default - the site has none */
     readonly marathon?: ServerArgs;
+    /** @default - none */
+    readonly departures?: Departures | undefined;
     /** @default - new hosts get the newest versions */
     readonly packages?: Pick<DeployedPackages, "findSiteVersions">;
     /** By name. Hosts that are missing here are registered ones. */
@@ -50,7 +53,9 @@ export interface SiteContext {
 }
 
 /** Inputs that only some kinds of service have. */
-export type ServiceKindArgs = Partial<Pick<HostConfigArgs, "driver" | "login" | "marathon" | "stateOwner" | "service">>;
+export type ServiceKindArgs = Partial<
+    Pick<HostConfigArgs, "driver" | "login" | "marathon" | "stateOwner" | "service" | "leaving">
+>;
 
 let isPacking = false;
 
@@ -91,6 +96,7 @@ export function createHostConfig(
         ...kindArgs,
         testSecret: testTasks && site.secrets.value(principalSecret(testTasks.principal)),
         formerPassword: site.secrets.formerValue(findStateSecret(spec)),
+        removalBegun: pool === undefined ? undefined : site.departures?.[spec.host],
         awaitsSetup: site.setup?.isPending(spec.host),
         setupSteps: site.setup?.listRecords(spec.host),
         established: isEstablished(spec.service, () => readRecorded(findScope(opts.parent))) || undefined,

@@ -2,6 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { MastersArgs, RouteArgs } from "../../provider/sdk";
 import type { HostSetupPlan, SitePlan } from "../../site";
+import { planDepartures } from "../../site/deployed/departures";
 import { findLeavingServers } from "../../site/deployed/leaving";
 import { DeployedPackages } from "../../site/deployed/packages";
 import { listElasticPools, listPoolHosts } from "../../site/plan/elastic";
@@ -23,6 +24,7 @@ import type { MonitoringArgs } from "../monitoring/monitors";
 import type { SiteCloud } from "../openstack";
 import type { ProgramCloud } from "../openstack/programCloud";
 import { SiteCertificates } from "../shared/certificates";
+import { closeAgents, findLeavingAgents } from "../shared/departures";
 import { Firewall } from "../shared/firewalls";
 import { settleFormerServices } from "../shared/formerServices";
 import { type IHost, routeArgs } from "../shared/host";
@@ -129,6 +131,8 @@ export class Site {
     public marathonWork?: MarathonWork;
     public metronomeWork?: MetronomeWork;
 
+    /** Resolves when the agents that this run removes take no new tasks. */
+    private readonly closed: Promise<void>;
     private readonly routes: Readonly<Record<"masters" | "balancers" | SchedulerKind, RouteArgs | undefined>>;
     private readonly given: GivenSecrets;
     private readonly secrets: SiteSecrets;
@@ -149,6 +153,8 @@ export class Site {
 
         const { options, scoped } = this;
         const recorded = site.state.isOutdated === true ? [] : readRecorded(findScope(layout.owner));
+        const leaving = findLeavingAgents(plan, recorded);
+        const departures = planDepartures(plan, leaving, readRecorded(findScope(layout.owner)), new Date());
         const certificates =
             plan.certificates &&
             new SiteCertificates(
@@ -170,6 +176,7 @@ export class Site {
             Promise.resolve(this.gate).then(() =>
                 settleFormerServices(plan, readRecorded(findScope(layout.owner)), layout.owner),
             ),
+            departures,
         );
         const packages = new DeployedPackages(readRecorded(findScope(layout.owner)));
         const hosts = { plan, packages, secrets: this.secrets, lacksAddresses: !missing.isEmpty, ...machines };
@@ -180,18 +187,20 @@ export class Site {
             metronome: routeArgs(routeToScheduler(site, "metronome"), machines.hosts),
         };
         const marathon = this.servers.marathon && endpointArgs(this.servers.marathon, this.readSecret);
-        const context = { ...hosts, marathon, setup: setup && this.createSetup(setup, hosts) };
+        const context = { ...hosts, marathon, departures, setup: setup && this.createSetup(setup, hosts) };
         this.context = { ...context, firewalls: this.createFirewalls(context) };
         if (plan.authorizedKeys !== undefined) new TeamKeys(scoped("keys"), plan, this.context, options);
         this.zookeeper = this.createZooKeeper();
         this.masters = this.createMasters();
+        const masters = { access: this.mastersArgs(), ready: this.masters.ready, after: this.gate };
+        this.closed = closeAgents(leaving, { cluster: plan.cluster, ...masters, owner: layout.owner });
         this.pools = this.createPools();
         const timers = this.createServicesBesideMesos();
         const data = { declaration: site.site, plan, site: this.context, pools: [...this.fixedPools.values()], timers };
         this.workloads = this.createWork(createWorkData(scoped("data"), data, options));
         previewImages(work.images, { site: this.context, pools: plan.pools, owner: layout.owner, locate: site.locate });
 
-        this.cluster = pulumi.output(Promise.all(this.registrations()).then(() => plan.cluster));
+        this.cluster = pulumi.output(Promise.all([this.closed, ...this.registrations()]).then(() => plan.cluster));
         this.endpoints = plan.endpoints;
         this.operator = { principal: plan.operator.principal, secret: this.secrets.value(plan.operator.secret) };
         this.authorities = certificates?.trusted ?? pulumi.output("");
@@ -278,7 +287,7 @@ export class Site {
         const balancers = work.balancers && { ...work.balancers, route: this.routes.balancers, changed };
         const marathon = scheduler && { ...scheduler, balancers };
         const waitForPools: PoolWait = (names) =>
-            Promise.all(names.flatMap((name) => this.pools.get(name) ?? []).map(waitForAgents));
+            Promise.all([this.closed, ...names.flatMap((name) => this.pools.get(name) ?? []).map(waitForAgents)]);
         const shared = { ...work, waitForPools, program: this.layout.program };
         if (marathon !== undefined) {
             // Apps are compared with the agents of the stack, or with those that the masters report.

@@ -2,6 +2,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { ZooKeeperRoot } from "../../provider/sdk";
 import type { HostSpec, LoginPlan, RootPlan } from "../../site/plan/types";
+import { findLeavingMembers } from "../shared/departures";
 import { scopedName } from "../shared/scope";
 import { createHostConfig, hostConnection, hostDependencies, type SiteContext } from "../shared/serviceHost";
 
@@ -30,7 +31,8 @@ export function createEnsemble(
     { members, connect, root, site }: ZooKeeperEnsembleArgs,
 ): IZooKeeperEnsemble {
     const dependsOn = hostDependencies(members, site);
-    const ready = members.map((member) => createHostConfig(member, site, { parent, dependsOn }));
+    const leaving = findLeavingMembers(members, parent);
+    const ready = members.map((member) => createHostConfig(member, site, { parent, dependsOn }, { leaving }));
     const [first] = members;
     if (root === undefined || first === undefined) return { connect, ready };
     const login = ({ user, secret }: LoginPlan) => ({ principal: user, secret: site.secrets.value(secret) });

@@ -25,6 +25,10 @@ export interface HostConfigInputs extends Omit<HostSpec, "files" | "protect"> {
     readonly driver?: string;
     /** For masters and schedulers: their password for ZooKeeper, before it was renewed for a lost server that is being removed. */
     readonly formerPassword?: string;
+    /** For the members of a quorum: those that this run removes. @default - none */
+    readonly leaving?: readonly LeavingMember[];
+    /** For an agent: when a run last began to remove it. @default - none has */
+    readonly removalBegun?: string;
     /** A setup script of the host is pending. @default false */
     readonly awaitsSetup?: boolean;
     /** The setup steps that the host has recorded, each with the number of its reruns. @default - none */
@@ -51,6 +55,10 @@ export interface HostConfigInputs extends Omit<HostSpec, "files" | "protect"> {
     readonly isDockerDown?: boolean;
     /** Never an input: what this run replaces. Servers that have not been updated yet still need it. */
     readonly previous?: PreviousAccess;
+}
+
+export interface LeavingMember extends Pick<HostSpec, "host" | "connection" | "service"> {
+    readonly units: readonly string[];
 }
 
 export interface PreviousAccess {
@@ -111,6 +119,7 @@ const CONTROL_ONLY: readonly string[] = [
     "marathon",
     "stateOwner",
     "formerPassword",
+    "leaving",
     "established",
     // Only states up to 1.4 have it.
     "confirmed",

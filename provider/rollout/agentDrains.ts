@@ -3,7 +3,7 @@ import type { Agent, HeldTask, MesosClient } from "../../clients/mesos/client";
 import { CancelledError, endWaitIfCancelled } from "../../common/cancellation";
 import type { Clock } from "../../common/clock";
 import { firstLine, HostError } from "../../common/errors";
-import { lookUp } from "../../common/lookup";
+import { askTwice, lookUp } from "../../common/lookup";
 import { waitFor } from "../../common/poll";
 import { isOlderVersion } from "../../site/checks/versions";
 import { hasConsent } from "../gate/consent";
@@ -11,6 +11,7 @@ import type { Gate } from "../gate/gate";
 import { unknownError } from "../gate/unknown";
 import type { HostConfigInputs } from "../host/config";
 import { allowsElsewhere } from "../resources/liveAgents";
+import { listVolumes } from "../volumes/inventory";
 import { serviceOf } from "./agentEffects";
 import { drainError, isForgotten } from "./drainErrors";
 import { awaitsStoppedSchedulers, endOwnTasks, type TaskEnder } from "./hostedSchedulers";
@@ -71,6 +72,16 @@ export class AgentDrainer {
             this.deactivated.add(agent.id);
             host.info("gets no more tasks");
         }
+    }
+
+    /** See `Strategy.closeAgent`. */
+    public async closeAgent(config: HostConfigInputs, keptApps: readonly string[]): Promise<boolean> {
+        const agent = await askTwice(() => this.findAgent(config));
+        if (agent === undefined || isDeactivated(agent)) return false;
+        if (listVolumes([agent]).some(({ app = "" }) => keptApps.includes(app))) return false;
+        await this.connect(config).deactivateAgent(agent.id);
+        this.deactivated.add(agent.id);
+        return true;
     }
 
     /** Stops new work, moves services, and lets running work finish. */

@@ -121,6 +121,10 @@ export class AgentStrategy implements Strategy {
         return unfit;
     }
 
+    public closeAgent(config: HostConfigInputs, keptApps: readonly string[]): Promise<boolean> {
+        return this.drainer.closeAgent(config, keptApps);
+    }
+
     public drainAgent(host: PreparedHost): Promise<void> {
         return this.drainer.drainAgent(host);
     }

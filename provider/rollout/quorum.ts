@@ -1,4 +1,5 @@
 /** Changes the members of a quorum: never without a quorum, followers first, the leader last. */
+import type { Ssh } from "../../clients/ssh/ssh";
 import { type Clock, realClock } from "../../common/clock";
 import { formatCommand } from "../../common/commandText";
 import { adviseConsent } from "../../common/consent";
@@ -9,6 +10,7 @@ import type { QuorumMember } from "../../site/plan/types";
 import { hasConsent } from "../gate/consent";
 import type { EmptyQuorumGate } from "../gate/emptyQuorum";
 import type { HostConfigInputs } from "../host/config";
+import { LeavingLeader } from "./leavingLeader";
 import {
     explainQuorumLoss,
     explainRemovalRefusal,
@@ -70,12 +72,16 @@ const quorumLossError = (host: string, reason: string): HostError => new HostErr
 export class QuorumStrategy implements Strategy {
     public readonly isQuorum = true;
     private readonly baselines = new Map<string, number>();
+    private readonly leavingLeader: LeavingLeader | undefined;
 
     public constructor(
         private readonly service: QuorumService,
         private readonly clock: Clock = realClock,
         private readonly startGate?: EmptyQuorumGate,
-    ) {}
+        ssh?: Pick<Ssh, "runCommand">,
+    ) {
+        this.leavingLeader = ssh && new LeavingLeader(service, ssh, clock);
+    }
 
     public async readRoles([first]: readonly HostConfigInputs[]): Promise<ReadonlyMap<string, Role>> {
         return first === undefined ? new Map() : this.confirmRoles(first);
@@ -184,9 +190,10 @@ export class QuorumStrategy implements Strategy {
     }
 
     public async prepareChange(host: PreparedHost): Promise<readonly string[]> {
+        const takesTurn = !this.hasOutage(host);
+        if (takesTurn && this.service.needsKnownLeader) await this.leavingLeader?.passLead(host);
         // Read again for each host: the state may have changed since the waves were planned.
         const state = await this.readState(host.before ?? host.config, host.config);
-        const takesTurn = !this.hasOutage(host);
         if (takesTurn) this.refuseLeavingLeader(host, state.roles);
         const paths = this.service.pathsToReset?.(host) ?? [];
         const role = state.roles.get(host.host) ?? "absent";
@@ -219,9 +226,14 @@ export class QuorumStrategy implements Strategy {
         const baseline = this.baselines.get(host.host) ?? 0;
         const patientUntil = this.clock.now() + PATIENCE_MS;
         const lowered = this.service.lowerBaseline?.(baseline) ?? baseline;
+        const describeHealth = async (): Promise<string | undefined> => {
+            // The restart of this host may have made a leaving member the leader.
+            if (!this.service.needsKnownLeader) await this.leavingLeader?.passLead(host);
+            return this.service.describeHealth(host, this.clock.now() < patientUntil ? baseline : lowered);
+        };
         const health = await waitForHost(
             host,
-            () => this.service.describeHealth(host, this.clock.now() < patientUntil ? baseline : lowered),
+            describeHealth,
             () => healthError(host.config, `${this.service.symptom} within ${healthTimeoutSec} s`),
             this.clock,
         );

@@ -56,6 +56,13 @@ export interface Strategy {
      * @throws {UserError} when it must not be changed now
      */
     prepareChange?(host: PreparedHost): Promise<readonly string[]>;
+    /**
+     * Keeps new tasks away from an agent that is removed later.
+     *
+     * @param keptApps an update of one of these could not finish without the agent of its volume, so that agent stays open
+     * @returns whether it did
+     */
+    closeAgent?(config: HostConfigInputs, keptApps: readonly string[]): Promise<boolean>;
     /** Ends the tasks of an agent, and keeps new ones away until it is found healthy. */
     drainAgent?(host: PreparedHost): Promise<void>;
     /** @throws {HostError} when the host is not healthy in time */

@@ -70,6 +70,7 @@ export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfi
                     kind === "zookeeper" ? new ZooKeeperEnsemble(zookeeper) : new MasterQuorum(connectMesos, zookeeper),
                     realClock,
                     startGate,
+                    clients.ssh,
                 ),
             leader: (_, startGate) =>
                 new SchedulerStrategy(clients.schedulers, connectMesos, zookeeper, realClock, startGate),

@@ -33,6 +33,18 @@ export interface HostFileArgs {
     readonly isShared?: boolean;
 }
 
+export interface LeavingMemberArgs {
+    readonly host: string;
+    readonly connection: ConnectionArgs;
+    /**
+     * As it is deployed.
+     * @open
+     */
+    readonly service: Service;
+    /** Of systemd. */
+    readonly units: readonly string[];
+}
+
 export interface HostConfigArgs extends Omit<HostSpec, "files" | "protect" | "mount" | "connection" | "service"> {
     /**
      * The service, by its `kind`. The authorities that a scheduler's clients trust may be created in the same run.
@@ -71,6 +83,10 @@ export interface HostConfigArgs extends Omit<HostSpec, "files" | "protect" | "mo
      * @secret
      */
     readonly formerPassword?: pulumi.Input<string | undefined>;
+    /** For the members of a quorum: those that this run removes. One that leads is restarted. @default - none */
+    readonly leaving?: readonly LeavingMemberArgs[];
+    /** For an agent: when a run last began to remove it. A change lets it take tasks again. @default - none has */
+    readonly removalBegun?: string;
     /** A setup script of the host is pending, so this service's changes stay pending too. @default false */
     readonly awaitsSetup?: pulumi.Input<boolean | undefined>;
     /** The setup steps that the host has recorded, each with the number of its reruns. A missing record is drift. @default - none */

@@ -1,5 +1,5 @@
 /** Changes that lose persistent volumes, by the real engine: refused before anything is touched, and possible with the printed fix. */
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Report } from "../../operations/report/report";
 import { appWithVolume, resourcesWithVolume } from "../fakes/volumes";
@@ -71,6 +71,22 @@ test("deletions that the program does not see are refused at their step", async 
     expectRefusal(result, "/shop/db is deleted", VOLUME, "PULUMI_MESOS_CONFIRM=lab");
     expect(stack.done()).toEqual([]);
     expect(await isDeployed()).toBe(true);
+});
+
+test("a leaving agent takes no tasks before an app is created, and again when its removal is taken back", async () => {
+    const closed = join(stack.hosts, "S-bm5.closed");
+    declare({ "pools build hosts": ["bm4"] });
+    stack.writeDefinition("apps/new.json", { id: "/new", cmd: "serve", cpus: 0.1 });
+    // Like a run that fails before its deletions.
+    expect(stack.deploy("--exclude", "**::agent-bm5", "--exclude", "**::firewall-bm5")).toContain(
+        "bm5: takes no new tasks",
+    );
+    const answer = await fetch(`${services.marathon}/v2/apps/new`, { headers: { Connection: "close" } });
+    const { app } = (await answer.json()) as { app: { version: string } };
+    expect(statSync(closed).mtimeMs).toBeLessThanOrEqual(Date.parse(app.version));
+    declare();
+    expect(stack.deploy()).toContain("bm5: reactivated");
+    expect(existsSync(closed)).toBe(false);
 });
 
 test("a confirmed change names the volume, and does not confirm the next run; an agent without volumes leaves unasked", async () => {

@@ -2,7 +2,7 @@
  * The plugin with the real protocol, resources and rollout, over hosts that are files in a folder: for the engine tier,
  * where no host is. `FAKE_HOSTS` names the folder; a JSON file for each host is what is on it, `log` what was done, in order.
  */
-import { appendFileSync, existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { HttpMesosClient } from "../../clients/mesos/client";
 import type { Connection } from "../../clients/ssh/connection";
@@ -13,6 +13,7 @@ import { checkLostWork } from "../../provider/functions/checkLostWork";
 import { checkRemovals } from "../../provider/functions/checkRemovals";
 import { checkSecrets } from "../../provider/functions/checkSecrets";
 import { checkVolumes } from "../../provider/functions/checkVolumes";
+import { closeAgents } from "../../provider/functions/closeAgents";
 import { listRefreshed } from "../../provider/functions/listRefreshed";
 import { settleRemovals } from "../../provider/functions/settleRemovals";
 import type { HostJob } from "../../provider/host/change";
@@ -121,12 +122,16 @@ function look(there: FakeHost, request: HostRequest): Observation {
 /** By host. A drain lasts until the agent gets another id, or the run ends. */
 const agents = new Map<string, MesosAgent>();
 
+/** The masters' registry keeps that an agent is deactivated. */
+const closedFile = (agentId: string): string => join(folder, `${agentId}.closed`);
+
 const without = <T>(record: Readonly<Record<string, T>>, names: readonly string[] = []): Record<string, T> =>
     Object.fromEntries(Object.entries(record).filter(([name]) => !names.includes(name)));
 
 function converge({ config, remove, forget, left }: HostJob): void {
     if (forget !== undefined && forget.length > 0) {
         agents.delete(config.host);
+        rmSync(closedFile(`S-${config.host}`), { force: true });
     }
     if (remove === true) {
         const { files, units, ...kept } = load(config.host);
@@ -262,7 +267,7 @@ function reportAgent(host: string): MesosAgent | undefined {
     if (existsSync(`${fileOf(host)}.ill`)) return undefined;
     if ("mesos-agent.service" in load(host).units) installed.add(host);
     if (!installed.has(host)) return undefined;
-    const agent = agents.get(host) ?? createAgent(`S-${host}`);
+    const agent = agents.get(host) ?? createAgent(`S-${host}`, { isDeactivated: existsSync(closedFile(`S-${host}`)) });
     agents.set(host, agent);
     agent.registeredAt = ++registrations;
     agent.resources = JSON.parse(readIfThere(`${fileOf(host)}.resources`) ?? "[]") as MesosAgent["resources"];
@@ -288,7 +293,11 @@ function connectMasters(listHosts: () => readonly string[]): HttpMesosClient {
             for (const host of listHosts()) mesos.agents[readHostname(host)] = reportAgent(host);
         else reportFrameworks(mesos);
     };
-    mesos.onChange = (verb, id) => (verb === "reactivate" ? undefined : note(`${verb} ${id}`));
+    mesos.onChange = (verb, id) => {
+        if (verb === "deactivate") writeFileSync(closedFile(id), "");
+        if (verb === "reactivate") rmSync(closedFile(id), { force: true });
+        else note(`${verb} ${id}`);
+    };
     const client = mesos.connect();
     const health = { recovered: true, activeAgents: 0 };
     client.getHealth = ({ name, address }) =>
@@ -351,6 +360,7 @@ const server = new ProviderServer({
         checkSecrets: checkSecrets(clients.ssh),
         checkVolumes: checkVolumes({ ssh: clients.ssh, listAgents: () => connectMasters(listAgentHosts).listAgents() }),
         clearLeftovers: () => Promise.resolve({ removed: [] }),
+        closeAgents: closeAgents(dependencies),
         listRefreshed,
         noteServer: presentServers.noteServer,
         settleRemovals: settleRemovals(clients.ssh),

@@ -63,9 +63,10 @@ export const listServing = (world: World, kind: string): string[] =>
         )
         .sort();
 
-/** None without a majority. The first one leads. */
+/** None without a majority. The first one leads: of the masters, the one that has been a candidate for longest. */
 function listQuorum(world: World, kind: "zookeeper" | "mesosMaster"): string[] {
-    const serving = listServing(world, kind);
+    const readyAt = (host: string): number => world.services[host]?.[kind]?.readyAt ?? 0;
+    const serving = listServing(world, kind).sort((a, b) => (kind === "mesosMaster" ? readyAt(a) - readyAt(b) : 0));
     const service = world.services[serving[0] ?? ""]?.[kind]?.config.service;
     return service?.kind === kind && serving.length > service.members.length / 2 ? serving : [];
 }
@@ -121,7 +122,11 @@ function inspect(world: World, host: string, request: HostRequest): Observation 
     };
 }
 
-function answerCommand(world: World, host: string, stdin: string): string {
+function answerCommand(world: World, host: string, command: string, stdin: string): string {
+    const services = world.services[host] ?? {};
+    for (const [kind, installed] of Object.entries(services))
+        if (installed && command === `systemctl try-restart ${Object.keys(installed.config.units).join(" ")}`)
+            services[kind] = { ...installed, readyAt: Date.now() + START_MS };
     const request = readHostRequest(stdin);
     if (request !== undefined) return JSON.stringify(inspect(world, host, request));
     return stdin.includes("/volumes/") && world.volumes.includes(host) ? `services/${marathonVolumeId("/db")}\n` : "";
@@ -155,13 +160,15 @@ function failServer(fault: Fault): never {
 const hostError = (host: string, step: string, fault: Fault): HostError =>
     isSilent(fault) ? new HostUnreachableError(host, step, fault) : new HostError(host, step, fault);
 
-export function connectMesos(world: World, requests: Requests): MesosClient {
+/** @param known the masters that the client asks. @default - all */
+export function connectMesos(world: World, requests: Requests, known?: readonly MasterAddress[]): MesosClient {
     const findLeader = (): string | undefined =>
         listQuorum(world, "zookeeper").length > 0 ? listQuorum(world, "mesosMaster")[0] : undefined;
     const mesos = new FakeMesos(world.agents);
     mesos.intercept = () => {
         reportAgents(world);
-        return findLeader() === undefined ? { status: 0 } : undefined;
+        const leader = findLeader();
+        return leader === undefined || known?.every(({ name }) => name !== leader) ? { status: 0 } : undefined;
     };
     const readHealth = (name: string) => {
         if (!listServing(world, "mesosMaster").includes(name)) return undefined;
@@ -212,13 +219,13 @@ export function connectSite(world: World, requests: Requests): Clients {
     const clients: Partial<Clients> = {
         ssh: {
             fetchHostKeys: () => Promise.resolve([]),
-            runCommand(host, _connection, _command, { step, stdin }) {
+            runCommand(host, _connection, command, { step, stdin }) {
                 const fail = (fault: Fault): never => {
                     throw hostError(host, step, fault);
                 };
                 return requests.send(
                     `${host}: ${step}`,
-                    () => (world.dead.includes(host) ? fail("time-out") : answerCommand(world, host, stdin)),
+                    () => (world.dead.includes(host) ? fail("time-out") : answerCommand(world, host, command, stdin)),
                     fail,
                 );
             },
@@ -227,7 +234,7 @@ export function connectSite(world: World, requests: Requests): Clients {
         zookeeper: zookeeper as Clients["zookeeper"],
         access: { isHealthy: () => Promise.resolve(true) },
         schedulers: { getHealth: ({ url }) => Promise.resolve({ leader: new URL(url).host }) },
-        mesos: () => connectMesos(world, requests),
+        mesos: ({ service }) => connectMesos(world, requests, "masters" in service ? service.masters : undefined),
     };
     return clients as Clients;
 }

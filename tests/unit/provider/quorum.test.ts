@@ -87,6 +87,29 @@ describe("ZooKeeper", () => {
         await expect(change({ m1: "follower", m2: "leader", m3: "follower" })).resolves.toEqual([]);
     });
 
+    test("takes the lead from the members that leave, all at once", async () => {
+        const members = [1, 2, 3, 4, 5].map((id) => ({ name: `m${id}`, address: `192.0.2.${id}`, id }));
+        const modes: Record<string, ServerMode> = Object.fromEntries(members.map(({ name }) => [name, "follower"]));
+        modes["m5"] = "leader";
+        const restarts: string[] = [];
+        const runCommand = (host: string, _: unknown, command: string): Promise<string> => {
+            restarts.push(`${host}: ${command}`);
+            // The highest id wins among those that run.
+            Object.assign(modes, { m3: "follower", m4: "follower", m5: "follower" });
+            modes[host === "m5" && restarts.length === 1 ? "m4" : "m3"] = "leader";
+            return Promise.resolve("");
+        };
+        const strategy = new QuorumStrategy(new ZooKeeperEnsemble(zookeeper(modes)), fakeClock(), undefined, {
+            runCommand,
+        });
+        const service = { ...zookeeperService, members };
+        const before = hostConfig("m1", service);
+        const leaving = ["m4", "m5"].map((host) => ({ host, connection: before.connection, service, units: ["zk"] }));
+        const config = hostConfig("m1", { ...service, members: members.slice(0, 3) }, { leaving });
+        await expect(strategy.prepareChange({ ...prepared(config), before })).resolves.toEqual([]);
+        expect(restarts).toEqual(["m4: systemctl try-restart zk", "m5: systemctl try-restart zk"]);
+    });
+
     test("is healthy after a removal when all members that stay serve", async () => {
         const modes: Record<string, ServerMode> = { m1: "follower", m2: "leader", m3: "follower" };
         const strategy = new QuorumStrategy(new ZooKeeperEnsemble(zookeeper(modes)), fakeClock());
