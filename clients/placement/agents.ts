@@ -109,11 +109,11 @@ export function hasPorts({ ports }: Capacity, hostPorts: readonly number[]): boo
     return hostPorts.every((port) => ports.some(([low, high]) => port >= low && port <= high));
 }
 
-export const hasFeature = ({ containers }: Capacity, feature: ContainerFeature): boolean =>
+export const hasFeature = ({ containers }: Pick<Capacity, "containers">, feature: ContainerFeature): boolean =>
     containers?.features?.includes(feature) ?? true;
 
 /** Whether the agent's containerizers can start such a task. */
-export function canStart(agent: Capacity, container: ContainerDemand | undefined): boolean {
+export function canStart(agent: Pick<Capacity, "containers">, container: ContainerDemand | undefined): boolean {
     const { containers } = agent;
     if (containers === undefined || container === undefined) return true;
     const { containerizer, images, features = [] } = container;

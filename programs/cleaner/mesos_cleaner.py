@@ -1,4 +1,5 @@
 """Keeps an agent's disk from filling up: rotates the output of tasks, and removes Docker's unused images.
+It also takes an idle agent out of service while its Docker is down.
 
 Mesos' own module for rotation is missing from some builds, costs two processes for each task, and does not apply to
 tasks that already run. This program needs only the standard library of Python 3.6.
@@ -22,6 +23,8 @@ MIB = 1 << 20
 CHECK_SEC = 0.2
 CHECKS_PER_SEARCH = 15
 DOCKER_SEC = 300
+DAEMON_CHECK_SEC = 10
+DAEMON_ANSWER_SEC = 20
 FALLOC_FL_COLLAPSE_RANGE = 0x08
 
 
@@ -33,6 +36,16 @@ def find_outputs(work_dir: str) -> Set[str]:
         with contextlib.suppress(OSError):
             paths.update(os.readlink(f"/proc/{pid}/fd/{number}") for number in (1, 2))
     return {path for path in paths if path.startswith(sandboxes) and path.endswith(("/stdout", "/stderr"))}
+
+
+def has_executors(work_dir: str) -> bool:
+    """The agent gives each its sandbox in this variable (executorEnvironment in src/slave/slave.cpp of Mesos)."""
+    prefix = os.fsencode(f"MESOS_DIRECTORY={work_dir.rstrip('/')}/")
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(OSError), open(f"/proc/{pid}/environ", "rb") as variables:
+            if any(one.startswith(prefix) for one in variables.read().split(b"\0")):
+                return True
+    return False
 
 
 @contextlib.contextmanager
@@ -178,6 +191,28 @@ class Docker:
                 for line in self.ask("rmi", *(tags or [image["Id"]])):
                     print(line, flush=True)
 
+    def is_down(self) -> bool:
+        try:
+            quiet = subprocess.DEVNULL
+            subprocess.check_call([*self.command, "version"], stdout=quiet, stderr=quiet, timeout=DAEMON_ANSWER_SEC)
+        except (OSError, subprocess.SubprocessError):
+            return True
+        return False
+
+    def watch_daemon(self, work_dir: str) -> None:
+        """An agent goes on offering its resources without Docker, but cannot start without it (`recover` in
+        src/slave/containerizer/docker.cpp of Mesos). After a restart, it therefore returns when Docker does.
+
+        The masters would give up the other tasks of an agent that stays away, so one that has any is left running."""
+        failures = 0
+        while True:
+            time.sleep(DAEMON_CHECK_SEC)
+            # One failure may be a restart of Docker.
+            failures = failures + 1 if not has_executors(work_dir) and self.is_down() else 0
+            if failures == 2 and not has_executors(work_dir):
+                print("Docker is down: the agent takes no tasks until it is back", flush=True)
+                subprocess.call(["systemctl", "--no-block", "try-restart", "mesos-agent.service"])
+
     def watch(self, max_bytes: int, headroom: float) -> None:
         while True:
             try:
@@ -200,7 +235,9 @@ def main() -> None:
     options = parser.parse_args()
     max_bytes = options.max_mib * MIB
     if options.docker:
-        watch = Docker(*options.docker).watch
+        docker = Docker(*options.docker)
+        threading.Thread(target=docker.watch_daemon, args=(options.work_dir,), daemon=True).start()
+        watch = docker.watch
         threading.Thread(target=watch, args=(max_bytes * options.files, options.headroom), daemon=max_bytes > 0).start()
     if max_bytes > 0:
         watch_outputs(options.work_dir, max_bytes, options.files)

@@ -282,7 +282,7 @@ export function planWork(
     const plannedItems = planItems(site, items.map(complete), balancers && state);
     const ids = [...items, ...checkedJobs].map(({ definition }) => definition.id);
     checkEmptyFiles(files.emptyFiles, ids, state, report);
-    checkDefinitions({ site, items, jobs: checkedJobs }, report);
+    checkDefinitions({ site, items, jobs: checkedJobs, state }, report);
     const { windows, issues: windowIssues } = planWindows(site, plan, expand);
     report.issues.push(
         ...checkServer(site, "marathon", "app", items.length),

@@ -80,7 +80,7 @@ export function explainDocker(host: string, { state, trouble = "" }: ServiceStat
     if (state === "unknown")
         return { code: "service", text: `The state of Docker on ${host} is unknown.`, evidence: [trouble] };
     const { units, log } = report !== undefined && "units" in report ? report : { units: [], log: [] };
-    const text = `Docker on ${host} is down, so the agent's Docker tasks fail while it goes on offering its resources.`;
+    const text = `Docker on ${host} is down, so the agent's Docker tasks fail. While it runs other tasks, it goes on offering its resources.`;
     return {
         code: "service",
         text: [text, ...units.map(describeUnit)].join(" "),

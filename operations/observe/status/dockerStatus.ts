@@ -1,4 +1,4 @@
-/** Whether Docker answers on the hosts of agents. An agent does not notice that it is down, and goes on offering its resources. */
+/** Whether Docker answers on the hosts of agents. An agent that has other tasks goes on offering its resources while it is down. */
 import type { Ssh } from "../../../clients/ssh/ssh";
 import { firstLine } from "../../../common/errors";
 import { findDockerFault } from "../../../provider/host/dockerDaemon";

@@ -2,6 +2,7 @@
 import type { Issue } from "../../../common/issue";
 import { workloads } from "../../workloads/workload";
 import { checkBalancerLabels } from "./balancerLabels";
+import { checkContainerizers } from "./containerizers";
 import { checkDcosFeatures } from "./dcos";
 import { checkGpuAgents } from "./gpuAgents";
 import { checkPluginSecrets } from "./pluginSecrets";
@@ -27,6 +28,7 @@ export function checkDefinitions(
     checkPodsAndJobs(work, report);
     checkPluginSecrets(work, report);
     checkDcosFeatures(work, report);
+    checkContainerizers(work, report);
     checkGpuAgents(work, report);
     checkReach(work, report);
     checkRequiredPorts(work, report);

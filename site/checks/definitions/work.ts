@@ -2,6 +2,7 @@
 import type { DeclaredApp, Demand } from "../../../clients/marathon/definitions";
 import { type Issue, type IssueDetails, makeIssue } from "../../../common/issue";
 import { isObject, type Json, type JsonObject } from "../../../common/json";
+import type { StackState } from "../../deployed/state";
 import type { SiteConfig } from "../../schema";
 
 export interface DeclaredItem extends DeclaredApp {
@@ -24,6 +25,8 @@ export interface DeclaredWork {
     readonly site: SiteConfig;
     readonly items: readonly DeclaredItem[];
     readonly jobs: readonly DeclaredJob[];
+    /** @default - nothing is deployed */
+    readonly state?: StackState | undefined;
 }
 
 export function listTexts(value: Json | undefined, path: string): { path: string; text: string }[] {

@@ -184,3 +184,27 @@ def test_zookeeper_loses_only_a_last_log_that_alone_is_blank(first: str, last: s
     write_tree(Path("version-2"), {"log.f": first, "log.10": last, "log.tmp": ""})
     mesos_leftovers.main("zookeeper", ".")
     assert set(os.listdir("version-2")) == {"log.f", "log.tmp", *(["log.10"] if stays else [])}
+
+
+@pytest.mark.parametrize(
+    ("answers", "has_task", "restarts"), [("+--", False, 1), ("-+-", False, 0), ("---", True, 0), ("----", False, 1)]
+)
+def test_an_idle_agent_restarts_once_docker_stays_down(
+    monkeypatch: pytest.MonkeyPatch, answers: str, has_task: bool, restarts: int
+) -> None:
+    pending, calls = list(answers), []
+    docker = Docker("docker", "socket")
+
+    def sleep(_: float) -> None:
+        if not pending:
+            raise InterruptedError
+        docker.command = ["true" if pending.pop(0) == "+" else "false"]
+
+    monkeypatch.setattr(mesos_cleaner, "time", SimpleNamespace(sleep=sleep))
+    fake = SimpleNamespace(**{**vars(subprocess), "call": calls.append})
+    monkeypatch.setattr(mesos_cleaner, "subprocess", fake)
+    work_dir = os.path.abspath("agent")
+    environment = dict(os.environ, MESOS_DIRECTORY=f"{work_dir}{'' if has_task else '2'}/slaves/S1")
+    with subprocess.Popen(["cat"], env=environment, stdin=subprocess.PIPE), pytest.raises(InterruptedError):
+        docker.watch_daemon(work_dir)
+    assert calls == restarts * [["systemctl", "--no-block", "try-restart", "mesos-agent.service"]]
