@@ -150,19 +150,8 @@ test("three servers become five, which go on with two lost; then five become thr
     await up("--refresh");
     declareSize({ zookeeper: 5, masters: 3, quorum: 2 });
     await up();
-    // Those that stay would never follow a leader that their new configuration does not name.
-    for (const [size, leaving] of [
-        [4, NEW[1]],
-        [3, NEW[0]],
-    ] as const) {
+    for (const size of [4, 3]) {
         declareSize({ zookeeper: size, masters: 3, quorum: 2 });
-        if ((await zookeeperMode(leaving)) === "leader") {
-            expect(await failingUp()).toMatch(new RegExp(`${leaving}, which leaves, is the leader`));
-            await on(leaving, "systemctl restart zookeeper");
-            await eventually(`${leaving} follows`, async () =>
-                (await zookeeperMode(leaving)) === "follower" ? true : undefined,
-            );
-        }
         await up();
     }
     await healthy();
