@@ -70,10 +70,10 @@ beforeEach(async () => {
     fake = new FakeMarathon();
     url = await fake.start();
     master = new FakeMesos({
-        a1: createAgent("S1", { attributes: { disk: "ssd" } }),
-        a2: createAgent("S2", { attributes: { disk: "hdd" } }),
+        a1: createAgent("a1", { attributes: { disk: "ssd" } }),
+        a2: createAgent("a2", { attributes: { disk: "hdd" } }),
     });
-    master.tasks = [{ id: STORE, frameworkId: "marathon", agentId: "S1" }, build("S1")];
+    master.tasks = [{ id: STORE, frameworkId: "marathon", agentId: "a1" }, build("a1")];
     master.onChange = (verb, agentId) => {
         if (verb !== "drain") return;
         master.endTasks((task) => task.agentId === agentId && !isBuild(task));
@@ -85,7 +85,7 @@ afterEach(() => fake.stop());
 test.each([[["hostname", "LIKE", "a1"]], [["disk", "IS", "ssd"]], [["hostname", "CLUSTER"]]])(
     "with the constraint %j, the store is not moved, and runs until its build has finished",
     async (constraint) => {
-        fake.cluster.agents = ["S1"];
+        fake.cluster.agents = ["a1"];
         const body = JSON.stringify({ id: "/builds/store", cmd: "serve", constraints: [constraint] });
         await fetch(`${url}/v2/apps`, { method: "POST", headers: { "Content-Type": "application/json" }, body });
         const listStates = () => fake.marathon.instancesOf("/builds/store").map(({ state }) => state);
@@ -95,7 +95,7 @@ test.each([[["hostname", "LIKE", "a1"]], [["disk", "IS", "ssd"]], [["hostname", 
         await createStrategy().drainAgent(prepare("a1"));
         expect(listStates()).toEqual(["TASK_RUNNING"]);
         expect(messages).toContain("/builds/store will be short of 1 instance: its constraints allow no other agent");
-        expect(master.changes).toEqual(["deactivate S1", "drain S1 30"]);
+        expect(master.changes).toEqual(["deactivate a1", "drain a1 30"]);
     },
 );
 
@@ -103,7 +103,7 @@ test("a build that outlasts the grace period ends before the store, so that the 
     const strategy = createStrategy();
     await strategy.drainAgent(prepare("a1"));
     await strategy.waitUntilHealthy(prepare("a1"));
-    expect(master.changes).toEqual(["deactivate S1", "signal build", "drain S1 30", "reactivate S1"]);
+    expect(master.changes).toEqual(["deactivate a1", "signal build", "drain a1 30", "reactivate a1"]);
 });
 
 test("no drain begins that the store could not acknowledge", async () => {
@@ -111,11 +111,11 @@ test("no drain begins that the store could not acknowledge", async () => {
     const strategy = createStrategy();
     await expect(strategy.drainAgent(prepare("a1"))).rejects.toThrow("builds has not acknowledged the end of build");
     await strategy.waitUntilHealthy(prepare("a1"));
-    expect(master.changes).toEqual(["deactivate S1", "signal build", "reactivate S1"]);
+    expect(master.changes).toEqual(["deactivate a1", "signal build", "reactivate a1"]);
 });
 
 test("another agent can be drained after the store's", async () => {
-    master.tasks = [...master.tasks.filter((task) => !isBuild(task)), build("S2")];
+    master.tasks = [...master.tasks.filter((task) => !isBuild(task)), build("a2")];
     const strategy = createStrategy();
     for (const host of ["a1", "a2"]) await strategy.drainAgent(prepare(host));
     expect(messages.filter((line) => line === "drained")).toHaveLength(2);
