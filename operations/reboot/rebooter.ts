@@ -66,7 +66,9 @@ export class Rebooter {
         // States of earlier versions name Marathon only with the agents.
         const marathon =
             config.marathon ?? this.site.flatMap(({ services }) => services).find((other) => other.marathon)?.marathon;
-        return { host, config: { ...config, marathon }, before: config, seen, ...change, info: log, warn: log };
+        // The state's `leaving` is that of the last `up`, which has removed those members.
+        const present = { ...config, marathon, leaving: undefined };
+        return { host, config: present, before: config, seen, ...change, info: log, warn: log };
     }
 
     /** @throws {HostError} when the site cannot do without one of the host's servers now */
