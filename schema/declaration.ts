@@ -1770,7 +1770,7 @@ export type SiteDeclaration = {
             port?: number | undefined;
             /** TCP port of the campaign's page, metrics and health check. Default: 9180 if it is free on the host, or else another that the campaign then keeps. Allowed: 1..65535. */
             statusPort?: number | undefined;
-            /** Folder for the results and for the data that an interrupted run needs to continue. Default: `/var/lib/mesos-campaign/KIND-NAME`. */
+            /** Folder for the results and for the data that an interrupted run needs to continue. Default: `mesos-campaign/KIND-NAME` on the host's data volume, or else in `/var/lib`. */
             dir?: string | undefined;
             /** Its workers have a password and a system user that no others have, and its folders and logs are private. Default: true; with `existing` masters, it must be set. */
             ownWorkers?: boolean | undefined;
@@ -1882,7 +1882,7 @@ export type SiteDeclaration = {
             port?: number | undefined;
             /** TCP port of the campaign's page, metrics and health check. Default: 9180 if it is free on the host, or else another that the campaign then keeps. Allowed: 1..65535. */
             statusPort?: number | undefined;
-            /** Folder for the results and for the data that an interrupted run needs to continue. Default: `/var/lib/mesos-campaign/KIND-NAME`. */
+            /** Folder for the results and for the data that an interrupted run needs to continue. Default: `mesos-campaign/KIND-NAME` on the host's data volume, or else in `/var/lib`. */
             dir?: string | undefined;
             /** Its workers have a password and a system user that no others have, and its folders and logs are private. Default: true; with `existing` masters, it must be set. */
             ownWorkers?: boolean | undefined;

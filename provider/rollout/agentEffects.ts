@@ -48,6 +48,7 @@ export function previewAgentChange(config: HostConfigInputs, before: HostConfigI
         lines.push(`drains: ${tasks} tasks have up to ${drainGraceSec} s to end, and no new ones come`);
     }
     if (wasDrained && !drained) lines.push("takes tasks again (it is drained)");
-    else if (!drained && config.removalBegun !== before.removalBegun) lines.push("takes tasks again (its removal has begun)");
+    else if (!drained && config.removalBegun !== before.removalBegun)
+        lines.push("takes tasks again (its removal has begun)");
     return joinPreview(lines);
 }

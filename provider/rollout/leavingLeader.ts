@@ -6,9 +6,8 @@ import type { Ssh } from "../../clients/ssh/ssh";
 import type { Clock } from "../../common/clock";
 import { quoteForShell } from "../../common/formats/shell";
 import { pollUntil } from "../../common/poll";
-import type { LeavingMember } from "../host/config";
+import type { HostConfigInputs, LeavingMember } from "../host/config";
 import { isServing, type Role } from "./order";
-import type { QuorumService } from "./quorum";
 import type { PreparedHost } from "./strategy";
 
 const RESTART_SEC = 120;
@@ -17,13 +16,19 @@ const ELECTION_SEC = 45;
 
 type Roles = ReadonlyMap<string, Role>;
 
+/** As in `QuorumService`. */
+interface Quorum {
+    readRoles(before: HostConfigInputs, after: HostConfigInputs): Promise<Roles>;
+    quorumSize(config: HostConfigInputs): number;
+}
+
 const countServing = (roles: Roles): number => [...roles.values()].filter(isServing).length;
 
 export class LeavingLeader {
     private handOver: Promise<void> | undefined;
 
     public constructor(
-        private readonly service: Pick<QuorumService, "readRoles" | "quorumSize">,
+        private readonly service: Quorum,
         private readonly ssh: Pick<Ssh, "runCommand">,
         private readonly clock: Clock,
     ) {}

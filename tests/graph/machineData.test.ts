@@ -85,7 +85,7 @@ describe("a production's results", () => {
         write.mockRestore();
     });
 
-    test("stay in their folder when the machine gets a data volume", async () => {
+    test("stay in their folder when the machine gets a data volume", () => {
         const store = { dataVolume: { sizeGiB: 1 } };
         const resources = [...simulation.state.values()];
         const dir = "/var/lib/mesos-campaign/production-pilot";

@@ -112,7 +112,12 @@ async function rebootAfter(host: string, command: string): Promise<void> {
         function declareDockerApp(build: object = {}): void {
             declareSite(clusterd, {}, { ...docker, ...build });
             const cmd = "trap exit TERM; httpd -f -p $PORT0 & wait";
-            writeWeb(2, { cmd, mem: 64, constraints: [["type", "IS", "build"]], container: { type: "DOCKER", docker: { image } } });
+            writeWeb(2, {
+                cmd,
+                mem: 64,
+                constraints: [["type", "IS", "build"]],
+                container: { type: "DOCKER", docker: { image } },
+            });
         }
 
         beforeAll(async () => {

@@ -88,7 +88,7 @@ describe("ZooKeeper", () => {
     });
 
     test("takes the lead from the members that leave, all at once", async () => {
-        const members = [1, 2, 3, 4, 5].map((id) => ({ name: `m${id}`, address: `192.0.2.${id}`, id }));
+        const members = [1, 2, 3, 4, 5].map((id) => ({ name: `m${id}`, address: `192.0.2.${id}`, zone: "", id }));
         const modes: Record<string, ServerMode> = Object.fromEntries(members.map(({ name }) => [name, "follower"]));
         modes["m5"] = "leader";
         const restarts: string[] = [];

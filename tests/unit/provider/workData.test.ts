@@ -1,6 +1,7 @@
 /** Where the data of a workload comes from when its host changes. The hosts' side is in test_hand_over.py and directoryLife.test.ts. */
 import type { Ssh } from "../../../clients/ssh/ssh";
 import { HostError, HostUnreachableError } from "../../../common/errors";
+import { omitKeys } from "../../../common/json";
 import { updateRunContext } from "../../../common/runContext";
 import type { MarathonConnection } from "../../../provider/resources/marathonServer";
 import type { Context } from "../../../provider/resources/resource";
@@ -143,7 +144,7 @@ test.each(["ab", "ba"])("a move that has failed is taken back to the declared on
 });
 
 test("the data moves although the program cannot read the state", async () => {
-    const { deployed: _, ...inputs } = on("b", { ...SERVICE, mayBeDeployed: true });
+    const inputs = omitKeys(on("b", { ...SERVICE, mayBeDeployed: true }), "deployed");
     await type.update("id", on("a", SERVICE), inputs, false, createContext());
     expect(mockHosts.b.files).toBe("latest");
 });

@@ -192,7 +192,8 @@ def test_zookeeper_loses_only_a_last_log_that_alone_is_blank(first: str, last: s
 def test_an_idle_agent_restarts_once_docker_stays_down(
     monkeypatch: pytest.MonkeyPatch, answers: str, has_task: bool, restarts: int
 ) -> None:
-    pending, calls = list(answers), []
+    pending = list(answers)
+    calls: List[List[str]] = []
     docker = Docker("docker", "socket")
 
     def sleep(_: float) -> None:
