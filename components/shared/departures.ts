@@ -1,10 +1,9 @@
 /** Keeps the services that a run removes from getting in the way of its other changes. */
 import * as pulumi from "@pulumi/pulumi";
-import type { RecordedResource } from "../../clients/pulumiState";
 import { isRunFor, readRunContext } from "../../common/runContext";
 import type { CloseAgentsResult } from "../../provider/functions/closeAgents";
 import type { HostConfigArgs, MastersArgs } from "../../provider/sdk";
-import { findLeaving } from "../../site/deployed/departures";
+import { type Departures, findLeaving, planDepartures } from "../../site/deployed/departures";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
 import { waitForRegistration } from "./outputs";
 import { findScope } from "./scope";
@@ -12,7 +11,8 @@ import { readRecorded } from "./stackState";
 import { declaredDeployment } from "./volumeGuard";
 
 /** The state of a restore may be that of another place, and the autoscaler applies no other pending changes. */
-const removesUndeclared = (): boolean => !isRunFor("repair") && !isRunFor("adopt") && !readRunContext().resize;
+const removesUndeclared = (): boolean =>
+    !isRunFor("repair") && !isRunFor("adopt") && !isRunFor("autoscale") && !readRunContext().resize;
 
 /** The input `leaving` of a quorum's members. */
 export function findLeavingMembers(members: readonly HostSpec[], parent: pulumi.Resource): HostConfigArgs["leaving"] {
@@ -28,26 +28,38 @@ export function findLeavingMembers(members: readonly HostSpec[], parent: pulumi.
     }));
 }
 
-export function findLeavingAgents({ pools }: SitePlan, recorded: readonly RecordedResource[]): HostSpec[] {
-    const planned = pools.flatMap(({ agents }) => agents);
-    return removesUndeclared() ? findLeaving("mesosAgent", planned, recorded) : [];
+/** @returns also `departures`, for the state */
+export function findLeavingAgents(
+    plan: SitePlan,
+    owner: pulumi.Resource | undefined,
+): { readonly leaving: readonly HostSpec[]; readonly departures: Departures | undefined } {
+    const recorded = readRecorded(findScope(owner));
+    const planned = plan.pools.flatMap(({ agents }) => agents);
+    const leaving = removesUndeclared() ? findLeaving("mesosAgent", planned, recorded) : [];
+    return { leaving, departures: planDepartures(plan, leaving, recorded, new Date()) };
 }
 
+/** A part of `Site`. */
 interface ClosingSite {
-    readonly cluster: string;
-    readonly access: MastersArgs;
-    /** The masters' resources. */
-    readonly ready: readonly pulumi.Resource[];
-    /** The checks before the run. */
-    readonly after: Promise<void> | undefined;
-    readonly owner: pulumi.Resource | undefined;
+    readonly plan: SitePlan;
+    readonly masters: { readonly ready: readonly pulumi.Resource[] };
+    readonly gate: Promise<void> | undefined;
+    mastersArgs(): MastersArgs;
 }
 
 /** Resolves when the agents take no new tasks. That follows the change of the masters, which may be a repair. */
-export async function closeAgents(leaving: readonly HostSpec[], site: ClosingSite): Promise<void> {
+export async function closeAgents(
+    leaving: readonly HostSpec[],
+    site: ClosingSite,
+    owner: pulumi.Resource | undefined,
+): Promise<void> {
     if (leaving.length === 0 || pulumi.runtime.isDryRun()) return;
-    const { cluster, access, ready, after, owner } = site;
-    const results = await Promise.allSettled([Promise.resolve(after), ...ready.map(waitForRegistration)]);
+    const { cluster } = site.plan;
+    const access = site.mastersArgs();
+    const results = await Promise.allSettled([
+        Promise.resolve(site.gate),
+        ...site.masters.ready.map(waitForRegistration),
+    ]);
     // The engine reports that.
     if (results.some(({ status }) => status === "rejected")) return;
     const agents = leaving.map(({ host, connection, rollout, service }) => ({

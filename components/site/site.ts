@@ -2,7 +2,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { MastersArgs, RouteArgs } from "../../provider/sdk";
 import type { HostSetupPlan, SitePlan } from "../../site";
-import { planDepartures } from "../../site/deployed/departures";
 import { findLeavingServers } from "../../site/deployed/leaving";
 import { DeployedPackages } from "../../site/deployed/packages";
 import { listElasticPools, listPoolHosts } from "../../site/plan/elastic";
@@ -131,8 +130,7 @@ export class Site {
     public marathonWork?: MarathonWork;
     public metronomeWork?: MetronomeWork;
 
-    /** Resolves when the agents that this run removes take no new tasks. */
-    private readonly closed: Promise<void>;
+    private readonly agentsClosed: Promise<void>;
     private readonly routes: Readonly<Record<"masters" | "balancers" | SchedulerKind, RouteArgs | undefined>>;
     private readonly given: GivenSecrets;
     private readonly secrets: SiteSecrets;
@@ -153,8 +151,7 @@ export class Site {
 
         const { options, scoped } = this;
         const recorded = site.state.isOutdated === true ? [] : readRecorded(findScope(layout.owner));
-        const leaving = findLeavingAgents(plan, recorded);
-        const departures = planDepartures(plan, leaving, readRecorded(findScope(layout.owner)), new Date());
+        const { leaving, departures } = findLeavingAgents(plan, layout.owner);
         const certificates =
             plan.certificates &&
             new SiteCertificates(
@@ -192,15 +189,16 @@ export class Site {
         if (plan.authorizedKeys !== undefined) new TeamKeys(scoped("keys"), plan, this.context, options);
         this.zookeeper = this.createZooKeeper();
         this.masters = this.createMasters();
-        const masters = { access: this.mastersArgs(), ready: this.masters.ready, after: this.gate };
-        this.closed = closeAgents(leaving, { cluster: plan.cluster, ...masters, owner: layout.owner });
+        this.agentsClosed = closeAgents(leaving, this, layout.owner);
         this.pools = this.createPools();
         const timers = this.createServicesBesideMesos();
         const data = { declaration: site.site, plan, site: this.context, pools: [...this.fixedPools.values()], timers };
         this.workloads = this.createWork(createWorkData(scoped("data"), data, options));
         previewImages(work.images, { site: this.context, pools: plan.pools, owner: layout.owner, locate: site.locate });
 
-        this.cluster = pulumi.output(Promise.all([this.closed, ...this.registrations()]).then(() => plan.cluster));
+        // The program must not end before large pools are registered: the SDK waits for outputs, not for future resources.
+        const registered = [...this.pools.values()].flatMap((pool) => pool.registered ?? []);
+        this.cluster = pulumi.output(Promise.all([this.agentsClosed, ...registered]).then(() => plan.cluster));
         this.endpoints = plan.endpoints;
         this.operator = { principal: plan.operator.principal, secret: this.secrets.value(plan.operator.secret) };
         this.authorities = certificates?.trusted ?? pulumi.output("");
@@ -287,7 +285,7 @@ export class Site {
         const balancers = work.balancers && { ...work.balancers, route: this.routes.balancers, changed };
         const marathon = scheduler && { ...scheduler, balancers };
         const waitForPools: PoolWait = (names) =>
-            Promise.all([this.closed, ...names.flatMap((name) => this.pools.get(name) ?? []).map(waitForAgents)]);
+            Promise.all([this.agentsClosed, ...names.flatMap((name) => this.pools.get(name) ?? []).map(waitForAgents)]);
         const shared = { ...work, waitForPools, program: this.layout.program };
         if (marathon !== undefined) {
             // Apps are compared with the agents of the stack, or with those that the masters report.
@@ -398,9 +396,4 @@ export class Site {
         if (value === undefined) throw new pulumi.RunError(`the stack has no secret ${name}`);
         return value;
     };
-
-    /** The program must not end before large pools are registered: the SDK waits for outputs, not for future resources. */
-    private registrations(): Promise<void>[] {
-        return [...this.pools.values()].flatMap((pool) => pool.registered ?? []);
-    }
 }

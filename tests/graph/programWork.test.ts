@@ -112,6 +112,11 @@ test.each<[string, (site: mesos.MesosSite) => unknown, Tree?]>([
     ['RIGHTS at MarathonApp "a"/user', (site) => addApp(site, app("/a", { user: "root" }))],
     ["APP_DUPLICATE", (site) => addApp(site, app("/a")), { apps: writeFiles(app("/a")) }],
     ["APP_SERVICE_PORT", (site) => addApp(site, app("/a", balanced)), { apps: writeFiles(app("/b", balanced)) }],
+    [
+        'APP_FIT_MIXED at MarathonApp "a"',
+        (site) => addApp(site, app("/a", { container: docker })),
+        { "pools plain": { hosts: ["bm1"], resources: { cpus: 1, memMiB: 512, diskMiB: 512 } } },
+    ],
     ["HAND_OVER_UNKNOWN", (site) => addApp(site, app("/a")), { "marathon handOver": ["/b"] }],
     [
         "APP_FIT",
