@@ -137,7 +137,8 @@ config:
     # ---- Who may run what, and how much
     frameworks:
       marathon: {roles: [services]}
-      metronome: {roles: [builds]}
+      metronome: {roles: [jobs]}
+      builds: {roles: [builds]} # the build store launches them
       workqueue: {roles: [relval, montecarlo]}
       dds: {roles: [dds]}
       analysis: {roles: [analysis]}

@@ -5,7 +5,6 @@ import type { ServerArgs } from "../provider/sdk";
 import type { WorkloadsPlan } from "../site/plan/types";
 import type { WorkPlan } from "../site/plan/work";
 import type { MarathonItemArgs } from "./marathon/marathonWork";
-import type { MetronomeWorkArgs } from "./metronome/metronomeWork";
 import type { IScheduler, SchedulerServiceArgs } from "./shared/schedulerService";
 import type { DataLookup } from "./shared/workData";
 
@@ -23,7 +22,6 @@ export interface WorkloadSite {
     readonly core: Pick<SchedulerServiceArgs, "zookeeper" | "masters" | "site">;
     readonly work: WorkPlan["workloads"];
     readonly marathon: (MarathonItemArgs & { readonly service: IScheduler }) | undefined;
-    readonly metronome: Pick<MetronomeWorkArgs, "server" | "secret" | "service"> | undefined;
     /** Without elastic pools, on which nothing may depend. */
     readonly pools: readonly pulumi.Resource[];
     readonly dataOf: DataLookup;

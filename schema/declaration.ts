@@ -1992,8 +1992,6 @@ export type SiteDeclaration = {
         builds?: {
             /** System user of the builds. The pools must create one that you name. Default: `mesos-build`; `nobody` with `taskUsers: shared`. */
             user?: string | undefined;
-            /** What starts the builds: Metronome, or the store as a framework of Mesos. Default: `metronome` if the site has it, otherwise `store`. */
-            launcher?: "metronome" | "store" | undefined;
             /** Principal with which the store launches builds, in its first role. Unless `frameworks` declares it, it has the role `builds`. Default: `builds`. */
             principal?: string | undefined;
             /** A Marathon app on one host that publishes the packages of good builds and provides them to later builds. */

@@ -6,6 +6,7 @@ import { UsageError } from "../common/errors";
 import { asObject, asString, type Json } from "../common/json";
 import { listSiteRecords } from "../site/deployed/record";
 import { expandHome, loadStack } from "../site/load";
+import { omitRemovedFields } from "../site/upgrade/removedFields";
 import { locateStack, type RecordedSite, type StackLocation } from "./location";
 import { runsPackageProgram } from "./program/packageProgram";
 import { SiteStack } from "./siteStack";
@@ -27,7 +28,7 @@ export async function readRecordedSites(
 export function listRecordedSites(resources: readonly RecordedResource[]): RecordedSite[] {
     return listSiteRecords(resources).flatMap(({ name, declaration, secrets }) => {
         if (declaration === undefined) return [];
-        const written = JSON.parse(declaration) as Json;
+        const written = omitRemovedFields(JSON.parse(declaration) as Json);
         const cluster = asString(asObject(written)["cluster"]);
         return { name, cluster, config: expandHome(written), secrets, resources };
     });

@@ -1,21 +1,19 @@
 /** `pulumi-mesos build`: runs one declared build immediately, or manages its published runs. */
-import type { Endpoint } from "../../clients/http/group";
-import { MetronomeClient } from "../../clients/metronome/client";
 import { RELEASE_ACTIONS } from "../../clients/releases/types";
 import type { Route } from "../../clients/ssh/connection";
 import { formatCommand } from "../../common/commandText";
 import { UsageError } from "../../common/errors";
 import { openSite } from "../../operations/observe/connect";
 import { toUserUrl } from "../../programs/pages/settings";
-import { routeToMembers, routeToScheduler } from "../../site/plan/routes";
-import { schedulerServer } from "../../site/plan/schedulers";
+import { routeToMembers } from "../../site/plan/routes";
 import { listServices } from "../../site/plan/services";
 import type { SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
-import { readPageAuthorities, readStackSecrets } from "../../stack/stackSecrets";
+import { readPageAuthorities } from "../../stack/stackSecrets";
 import { buildJobId, planBuilds } from "../../workloads/builds/plan/definitions";
-import { launcherOf, launchTokenSecret } from "../../workloads/builds/plan/launcher";
-import { BuildError, type BuildLauncher, openMetronome, openStore } from "./launchers";
+import { launchTokenSecret } from "../../workloads/builds/plan/launcher";
+import type { Launcher } from "../../workloads/builds/program/launcher/launcher";
+import { BuildError, openStore } from "./launchers";
 import { manageRuns } from "./manageRuns";
 import { runBuild } from "./runBuild";
 import { formatResult } from "./runState";
@@ -32,50 +30,39 @@ function parseAssignments(option: string, form: string, assignments: readonly st
     );
 }
 
-function metronomeEndpoint(site: SiteConfig, plan: SitePlan): Endpoint {
-    const { urls, ca, user } = schedulerServer("metronome", site, plan);
-    const password = process.env["METRONOME_PASSWORD"];
-    const endpoint = { urls, ca, route: routeToScheduler({ site, plan }, "metronome") };
-    return user === undefined || password === undefined ? endpoint : { ...endpoint, username: user, password };
-}
-
 interface BuildSite {
     readonly site: SiteConfig;
     readonly plan: SitePlan;
     /** Of the store. */
     readonly page: string;
     readonly route: Route | undefined;
-    readonly openLauncher: (build: Omit<SelectedBuild, "buildName">) => Promise<BuildLauncher>;
+    readonly openLauncher: (variant?: SelectedBuild["variant"]) => Promise<Launcher>;
 }
 
 async function openBuildSite(options: Parameters<typeof openSite>[0]): Promise<BuildSite> {
-    const { site, plan: planned, state } = await openSite(options);
-    const plan = site.metronome?.tls?.issuer === "site" ? (await readStackSecrets(planned, state)).plan : planned;
+    const { site, plan, state } = await openSite(options);
     const page = planBuilds(site, plan)?.url ?? "";
     const route = routeToMembers(listServices(plan).filter(({ host }) => host === site.workloads.builds?.store.host));
-    let reading: Promise<string | undefined> | undefined;
-    const openLauncher: BuildSite["openLauncher"] = async (build) => {
-        if (launcherOf(site) === "metronome")
-            return openMetronome(new MetronomeClient(metronomeEndpoint(site, plan)), build);
-        const token = await (reading ??= state.readSecret(launchTokenSecret));
+    const openLauncher: BuildSite["openLauncher"] = async (variant) => {
+        const token = await state.readSecret(launchTokenSecret);
         if (token === undefined)
             throw new BuildError(`the store does not launch builds yet\n  fix: run \`${formatCommand("up")}\``);
         const ca = await readPageAuthorities(plan, state);
-        return openStore({ page, route, token, ca }, build.variant);
+        return openStore({ page, route, token, ca }, variant);
     };
     return { site, plan, page, route, openLauncher };
 }
 
 async function stopRuns(name: string, options: BuildOptions): Promise<number> {
     const { site, openLauncher } = await openBuildSite(options);
+    const jobIds = listBuildNames(site, name, buildJobId);
+    const launcher = await openLauncher();
     const lines: string[] = [];
-    for (const jobId of listBuildNames(site, name, buildJobId)) {
-        const launcher = await openLauncher({ jobId });
+    for (const jobId of jobIds)
         for (const { id } of await launcher.listRuns(jobId)) {
             await launcher.stopRun(jobId, id);
             lines.push(`${jobId}: run ${id} stopped`);
         }
-    }
     process.stdout.write(`${lines.length === 0 ? `${name} has no active run.` : lines.join("\n")}\n`);
     return 0;
 }
@@ -88,7 +75,7 @@ async function buildNow(
     const environment = env && parseAssignments("--env", "NAME=VALUE", env);
     const tags = tag && parseAssignments("--tag", "PACKAGE=TAG", tag);
     const build = selectBuild(site, plan, name, { ref, defaults, packages, tags, environment });
-    const launcher = await openLauncher(build);
+    const launcher = await openLauncher(build.variant);
     const stop = new AbortController();
     process.on("SIGINT", () => stop.abort()).on("SIGTERM", () => stop.abort());
     const record = await runBuild({

@@ -1,11 +1,10 @@
-/** The two launchers of builds, as the command reaches them. */
+/** The store's launcher, as the command reaches it. */
 import { requestText, toSecureUrl } from "../../clients/http/request";
-import type { MetronomeClient } from "../../clients/metronome/client";
 import type { Route } from "../../clients/ssh/connection";
 import { formatCommand } from "../../common/commandText";
 import { firstLine } from "../../common/errors";
 import { asObject, asString } from "../../common/json";
-import { launchByMetronome, type Launcher } from "../../workloads/builds/program/launcher/launcher";
+import type { Launcher } from "../../workloads/builds/program/launcher/launcher";
 import type { LauncherStatus } from "../../workloads/builds/program/launcher/storeLauncher";
 import type { SelectedBuild } from "./selectBuild";
 
@@ -19,37 +18,6 @@ export class BuildError extends Error {
 /** The store may be restarting. Its builds run on meanwhile. */
 export class StoreSilent extends BuildError {}
 
-/** For one selected build. */
-export interface BuildLauncher extends Launcher {
-    /** Called before the first run. */
-    prepare?(): Promise<void>;
-    /** Called after the last run has ended. */
-    cleanUp?(): Promise<void>;
-}
-
-export function openMetronome(
-    metronome: MetronomeClient,
-    { jobId, temporaryJob }: Pick<SelectedBuild, "jobId" | "temporaryJob">,
-): BuildLauncher {
-    return {
-        ...launchByMetronome(metronome),
-        async prepare() {
-            const exists = (await metronome.getJob(jobId)) !== undefined;
-            if (temporaryJob === undefined) {
-                if (!exists) throw new BuildError(`job ${jobId} does not exist: ${formatCommand("up")} creates it`);
-                return;
-            }
-            // A run with --no-wait leaves its job behind.
-            if (exists && !(await metronome.deleteJob(jobId)))
-                throw new BuildError(`${jobId} is already running with changed options: wait for it, or use --stop`);
-            await metronome.createJob(temporaryJob);
-        },
-        async cleanUp() {
-            if (temporaryJob !== undefined) await metronome.deleteJob(jobId);
-        },
-    };
-}
-
 export interface StoreAccess {
     /** URL of the store's page, with a slash at the end. */
     readonly page: string;
@@ -60,7 +28,7 @@ export interface StoreAccess {
     readonly ca?: string | undefined;
 }
 
-export function openStore({ page, route, token, ca }: StoreAccess, variant?: SelectedBuild["variant"]): BuildLauncher {
+export function openStore({ page, route, token, ca }: StoreAccess, variant?: SelectedBuild["variant"]): Launcher {
     async function request(method: "GET" | "POST", path: string, body?: string): Promise<string> {
         const headers: Record<string, string> = method === "GET" ? {} : { Authorization: `Bearer ${token}` };
         const { response, text } = await requestText(

@@ -1,10 +1,11 @@
 /** Starts the job of a build and follows its run to the end. */
 import { HttpGroup } from "../../clients/http/group";
 import type { Route } from "../../clients/ssh/connection";
+import type { Launcher } from "../../workloads/builds/program/launcher/launcher";
 import type { RunRecord } from "../../workloads/builds/program/runs";
 import type { StoreStatus } from "../../workloads/builds/program/store";
 import { keepPolling } from "../../common/poll";
-import { BuildError, type BuildLauncher, StoreSilent } from "./launchers";
+import { BuildError, StoreSilent } from "./launchers";
 import { type RunState, runStateOf } from "./runState";
 import type { SelectedBuild } from "./selectBuild";
 
@@ -15,7 +16,7 @@ const unrecordedMs = 15_000;
 const storeTimeoutMs = 10_000;
 
 export interface RunOptions {
-    readonly launcher: BuildLauncher;
+    readonly launcher: Launcher;
     /** URL of the store's page, with a slash at the end. */
     readonly page: string;
     /** To the store. @default - directly */
@@ -83,14 +84,12 @@ export async function runBuild(options: RunOptions): Promise<RunRecord | undefin
     const records = await readRecords(page, route);
     if (records === undefined) throw new BuildError(`the store at ${page} does not answer: nothing was started`);
     const previousRuns = new Set(records.map(({ run }) => run));
-    await launcher.prepare?.();
     for (let start = 1; ; start++) {
         const runId = await launcher.startRun(jobId);
         log(`${jobId}: run ${runId} started`);
         if (!wait) return undefined;
         const end = await waitForEnd(options, runId, previousRuns);
         if (end.kind !== "unreachable") {
-            await launcher.cleanUp?.();
             if (end.kind === "ended") return end.record;
             const reason = signal?.aborted
                 ? "was stopped before it began"

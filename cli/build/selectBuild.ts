@@ -1,7 +1,6 @@
 /** Selects the job for the build that a command line names. Pure. */
 import * as z from "zod";
 import { UsageError } from "../../common/errors";
-import type { JsonObject } from "../../common/json";
 import { findNearest } from "../../common/nearest";
 import { isSecretName } from "../../programs/service/settings";
 import type { SitePlan } from "../../site/plan/types";
@@ -9,7 +8,6 @@ import type { SiteConfig } from "../../site/schema";
 import {
     buildJobId,
     buildName,
-    jobDefinition,
     planJobs,
     storeAddress,
     temporaryRelease,
@@ -34,9 +32,7 @@ export interface SelectedBuild {
     readonly jobId: string;
     /** In the store. */
     readonly buildName: string;
-    /** The job's definition in Metronome, when it exists for this run only. @default - the declared job runs */
-    readonly temporaryJob?: JsonObject;
-    /** The same for a store that launches its builds. */
+    /** What differs for this run. @default - the declared job runs */
     readonly variant?: Variant;
 }
 
@@ -97,7 +93,7 @@ export function listBuildNames({ workloads }: SiteConfig, name: string, nameOf =
  */
 export function selectBuild(
     site: SiteConfig,
-    plan: Pick<SitePlan, "pools" | "schedulers">,
+    plan: Pick<SitePlan, "pools">,
     name: string,
     options: BuildOptions,
 ): SelectedBuild {
@@ -132,7 +128,6 @@ export function selectBuild(
     return {
         jobId: buildJobId(changedRelease, builder),
         buildName: buildName(changedRelease, builder),
-        temporaryJob: planned && jobDefinition(planned),
         variant: planned && variantSchema.parse({ of: buildJobId(release, builder), changes: planned.job.build }),
     };
 }

@@ -14,7 +14,7 @@ const modeOption = <Flags extends string>(flags: Flags, description: string) =>
 const declareBuild = () =>
     stackVerb("build", {
         summary: "run a release build now, or list and decide on its versions",
-        description: `Runs a declared release build now, and follows it to the end. Ctrl-C stops the build. If Metronome asks for a password, set METRONOME_PASSWORD.
+        description: `Runs a declared release build now, and follows it to the end. Ctrl-C stops the build.
 
 A build that differs from the declared one is called RELEASE.now.BUILDER. It publishes its packages, but is not the release's latest.
 

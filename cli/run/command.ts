@@ -10,6 +10,7 @@ import { describeTask, TaskLogs } from "../../operations/observe/logs/taskLogs";
 import { TaskReader } from "../../operations/observe/tasks/siteTasks";
 import { formatTaskState } from "../../operations/observe/tasks/taskList";
 import { followRun, type RunResult } from "../../operations/work/followRun";
+import { listReportedWork } from "../../site/workloads/workload";
 import { watchInterruption } from "../interruption";
 import { cancelJob } from "./cancelJob";
 import { controlBatch } from "./controlBatch";
@@ -108,6 +109,9 @@ async function runJob(site: OpenSite, name: string, { wait, force, json }: RunOp
     return report(run, result, { tasks });
 }
 
+const hasJob = async (site: OpenSite, name: string): Promise<boolean> =>
+    site.site.metronome !== undefined && (await (await connectServers(site)).listJobs()).includes(name);
+
 /** @returns the exit status */
 export async function runNow(name: string, options: RunOptions): Promise<number> {
     const site = await openSite(options);
@@ -117,6 +121,10 @@ export async function runNow(name: string, options: RunOptions): Promise<number>
         process.stdout.write(`${await formatRuns(await requireBatch(site, name), json === true)}\n`);
         return 0;
     }
+    const other = listReportedWork(site.site, site.plan).find(({ alias }) => alias === name);
+    // Metronome may still have a run from before the upgrade.
+    if (other?.runFix !== undefined && !(cancel && (await hasJob(site, name))))
+        throw new UsageError(`${name} is a ${other.kind}, not a job of Metronome\n  fix: ${other.runFix}`);
     if (cancel && site.site.metronome !== undefined && matchBatches(site, name).length === 0)
         return cancelJob(await connectServers(site), name, options);
     if ((pause ?? cancel ?? verify ?? task ?? newRun) !== undefined) return control(await requireBatch(site, name));

@@ -300,7 +300,6 @@ export class Site {
             core: { zookeeper: this.zookeeper, masters: this.masters, site: this.context },
             work: work.workloads,
             marathon,
-            metronome,
             pools: [...this.fixedPools.values()],
             dataOf,
             settings,

@@ -2,9 +2,7 @@
 
 frameworks:
   marathon: {roles: [services]}
-  metronome: {roles: [jobs]}
 marathon: {members: [bm1]}
-metronome: {members: [bm2]}
 pools:
   relval:
     setup:

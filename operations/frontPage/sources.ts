@@ -93,7 +93,7 @@ function connectMetronome(access: NonNullable<FrontPageFile["metronome"]>): Sour
             work: listStates(
                 "job",
                 byId(jobs, (job) => describeJob(job)),
-            ).filter(({ name }) => !access.hiddenJobs.includes(name)),
+            ),
             waiting: findWaitingRuns(jobs, access.role),
         };
     };

@@ -207,7 +207,7 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
             };
             if (!(await pollUntil(dependencies.runTimeoutMs / 1000, tryDelete, Boolean, { pauseMs: PAUSE_MS })))
                 throw new UserError(
-                    `job ${id} is still running, and deleting a job never stops a run: ${runs}\n  fix: stop it: POST /v1/jobs/${id}/runs/RUN/actions/stop`,
+                    `job ${id} is still running, and deleting a job never stops a run: ${runs}\n  fix: run up again when it has ended, or stop it: pulumi-mesos run ${id} --cancel`,
                 );
         },
     };

@@ -5,6 +5,7 @@ import { findNearest, suggestName } from "../../common/nearest";
 import { stringifyForMessage } from "../../common/urlCredentials";
 import { formatPath } from "../fieldPath";
 import { describeBounds, type JsonSchema, listVariants, siteJsonSchema } from "../jsonSchema";
+import { listRemovedFields } from "../upgrade/removedFields";
 import { suggestType } from "./typeFixes";
 
 export type FieldPath = readonly PropertyKey[];
@@ -142,16 +143,14 @@ export function translateErrors(errors: readonly z.core.$ZodIssue[], config: unk
         if (error.code !== "unrecognized_keys") return [translateValueError(error, config)];
         const known = keysAt(error.path);
         return error.keys.map((key) => {
+            const path = formatPath([...error.path, key]);
+            const fix = listRemovedFields().get(path);
+            if (fix !== undefined) return makeIssue("KEY_REMOVED", path, "this setting no longer exists", { fix });
             const meant = findMeantKey(key, known);
             if (meant !== undefined) meantPaths.add(formatPath([...error.path, meant]));
             const details =
                 meant === undefined ? { allowed: known.toSorted().join(", ") } : { fix: `did you mean "${meant}"?` };
-            return makeIssue(
-                "KEY_UNKNOWN",
-                formatPath([...error.path, key]),
-                `there is no such setting as "${key}"`,
-                details,
-            );
+            return makeIssue("KEY_UNKNOWN", path, `there is no such setting as "${key}"`, details);
         });
     });
     return issues.filter(({ code, path }) => code !== "MISSING" || !meantPaths.has(path));

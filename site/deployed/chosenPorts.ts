@@ -84,6 +84,6 @@ export function choosePorts(site: SiteConfig, choices: Choices, resources: reado
 
 /** The site with all that the planner chooses for it. */
 export function choose(site: SiteConfig, choices: Choices, resources: readonly RecordedResource[] = []): SiteConfig {
-    const chosen = workloads.list().reduce((one, workload) => workload.choose?.(one, choices) ?? one, site);
+    const chosen = workloads.list().reduce((one, workload) => workload.choose?.(one, choices, resources) ?? one, site);
     return choosePorts(chosen, choices, resources);
 }

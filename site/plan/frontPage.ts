@@ -41,7 +41,6 @@ function planAccess({ schedulers }: Sources, kind: "marathon" | "metronome"): Sc
 function planSettings({ site, hosts, masters }: PlanContext, config: FrontPageConfig, plan: Sources): FrontPageFile {
     const tls = mesosClientTls(site);
     const metronome = planAccess(plan, "metronome");
-    const hiddenJobs = [...listNeeds(site, "verdictJobs"), ...listNeeds(site, "temporaryJobs")];
     return {
         site: site.cluster,
         listen: { host: "0.0.0.0", port: config.port },
@@ -53,8 +52,7 @@ function planSettings({ site, hosts, masters }: PlanContext, config: FrontPageCo
             tls: tls && { mode: tls.mode, caFile: authoritiesPath("mesos") },
         },
         marathon: planAccess(plan, "marathon"),
-        metronome: metronome &&
-            site.metronome && { ...metronome, role: schedulerRole(site, site.metronome), hiddenJobs },
+        metronome: metronome && site.metronome && { ...metronome, role: schedulerRole(site, site.metronome) },
         sharedSchedulers: (["marathon", "metronome"] as const)
             .filter((kind) => site[kind]?.existing !== undefined)
             .map((kind) => serviceKinds()[kind].title),

@@ -165,8 +165,4 @@ export interface Needs {
     readonly reservedUsers: readonly string[];
     /** Tasks and frameworks that Metronome's firewall admits. */
     readonly metronomeClients: readonly { readonly host: string; readonly user: string }[];
-    /** Ids of jobs that it may create in Metronome for a while. */
-    readonly temporaryJobs: readonly string[];
-    /** Ids of jobs whose failure is a verdict on their input, and no problem of the site. */
-    readonly verdictJobs: readonly string[];
 }

@@ -43,6 +43,8 @@ export interface WorkReader {
 export interface ReportedWork extends WorkSubject {
     /** Another name by which `why` finds it. @default - none */
     readonly alias?: string;
+    /** For somebody who gives its alias to `run`, which cannot start or stop it. @default - none */
+    readonly runFix?: string;
     /** Makes it a batch (clients/batch) that `logs`, `tasks` and `run` accept: the name of its token's secret. @default - it is none */
     readonly tokenSecret?: string;
     /** @param status the page's `/status.json`, possibly from an older version of its program */

@@ -33,8 +33,6 @@ export interface Parts {
     /** Tasks that serve metrics for Prometheus at a fixed place. */
     readonly scrapes: readonly (Endpoint & { readonly job: string })[];
     readonly alerts: readonly { readonly group: string; readonly alert: Alert }[];
-    /** Ids of jobs that its own alerts cover. */
-    readonly watchedJobs: readonly string[];
 }
 
 /** What runs on the agents after a restore, and what the backup has. */
@@ -66,10 +64,12 @@ export interface Workload extends WorkloadFields {
     /** Its key in `WorkPlan.workloads`. */
     readonly name: string;
     readonly folders?: WorkFolders;
+    /** The fix for each field that an earlier version had, by its path. */
+    readonly removedFields?: Readonly<Record<string, string>>;
     /** Fills in what follows from it elsewhere in the site, such as the rights of principals. It precedes the checks. */
     readonly complete?: (site: SiteConfig, declared: SiteDeclaration) => SiteConfig;
     /** Fills in what the state must remember, such as users. It follows the checks, and must not add faults. */
-    readonly choose?: (site: SiteConfig, choices: Choices) => SiteConfig;
+    readonly choose?: (site: SiteConfig, choices: Choices, resources: readonly RecordedResource[]) => SiteConfig;
     /** Its fields whose defaults differ from what is deployed. */
     readonly findChangedDefaults?: Finder;
     /** Those of its services in a state, if the site may choose them. */

@@ -45,7 +45,7 @@ export function runDemo(folder: string, ...options: string[]): string {
         status: 0,
         stderr: expect.stringContaining("nothing was created") as string,
     });
-    for (const name of ["alimesos", "/web/pages", "cvmfs.probe", "builds.daily.slc9"]) expect(stdout).toContain(name);
+    for (const name of ["alimesos", "/web/pages", "cvmfs.probe", "/builds/store"]) expect(stdout).toContain(name);
     expect([cwd, temporary, backend].flatMap((path) => listTree(path))).toEqual([]);
     expect(listTree(state).filter((path) => !/^pulumi-home($|\/plugins)/.test(path))).toEqual([]);
     expect(readFileSync(join(root, "Pulumi.prod.yaml"), "utf8")).toBe(before);

@@ -134,28 +134,20 @@ describe("release builds", () => {
         return found;
     };
 
-    test("have one component with the store, the jobs and their schedules", () => {
+    test("have one component with the store, and no job of Metronome", () => {
         const own = all.filter(
             ({ type, name }) => /builds/.test(name) && !/HostConfig|GeneratedSecret|Certificate|Quota/.test(type),
         );
         expect(own.map(({ type, name }) => `${type} ${name}`).sort()).toEqual([
             "mesos:index:MarathonApp builds/store",
-            "mesos:index:MetronomeJob builds.daily.el9",
-            "mesos:index:MetronomeJob builds.daily.el9-arm",
-            "mesos:index:MetronomeJob builds.o2-tag.el9",
-            "mesos:index:MetronomeSchedule builds.daily.el9",
-            "mesos:index:MetronomeSchedule builds.daily.el9-arm",
             "mesos:index:WorkData data-builds",
             "pulumi-mesos:workloads:ReleaseBuilder builds",
         ]);
     });
 
-    test("the store depends on Marathon and the agents, and builds depend on the store", () => {
+    test("the store depends on Marathon and the agents", () => {
         expect(one("mesos:index:MarathonApp", "builds/store").options.dependsOn).toEqual(
             expect.arrayContaining(["marathon-mesos1", "agent-build01", "agent-store1"]),
-        );
-        expect(one("mesos:index:MetronomeJob", "builds.daily.el9").options.dependsOn).toEqual(
-            expect.arrayContaining(["metronome-mesos2", "builds/store"]),
         );
     });
 

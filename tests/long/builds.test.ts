@@ -62,7 +62,7 @@ test("one up installs it all, and a build from nothing is tested and published",
 test("built again, all of it comes from the store, and who asked is told", async () => {
     const { code, stdout } = await buildNow("good");
     expect(stdout).toMatch(
-        /^published, \d+ s on \S+, 0 packages built, 3 reused\nhttp:\S+\/results\/good\.here-\S+\/\n$/,
+        /^published, \d+ s on \S+, 0 packages built, 3 reused\nhttps:\S+\/results\/good\.here-\S+\/\n$/,
     );
     expect(code).toBe(0);
     expect((await published()).packages).toEqual(GOOD);

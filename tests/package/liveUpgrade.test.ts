@@ -16,6 +16,7 @@ import {
     SERVED_APPS,
     SERVING,
     testLaterChanges,
+    UP,
     useSiteOf,
 } from "./support/releasedSite";
 
@@ -150,6 +151,8 @@ describeOnHosts(`a site of ${LAST_RELEASE}`, () => {
 
     test("the production goes on, and repeats no finished job", async () => {
         await expectNoJobRepeated(site, results);
+        // It takes the user of builds from Metronome, which has launched them before the upgrade.
+        mesos(site, ...UP);
         expectSettled(site);
     });
 

@@ -25,7 +25,7 @@ config:
         resources: {cpus: 32, memMiB: 120000, diskMiB: 900000}
     frameworks:
       marathon: {roles: [services]}
-      metronome: {roles: [builds]}
+      metronome: {roles: [jobs]}
     quotas: {builds: {limits: {cpus: 200}}} # services keep the rest
     marathon: {members: ["mesos[1-2]"]}
     metronome: {members: ["mesos[2-3]"], access: {networks: [10.9.0.0/24]}}

@@ -38,7 +38,7 @@ export const releaseSite = (changes: Tree = {}): Tree =>
         },
         frameworks: {
             marathon: { roles: ["services"] },
-            metronome: { roles: ["builds"] },
+            metronome: { roles: ["jobs"] },
             workqueue: { roles: ["montecarlo"] },
         },
         marathon: { members: ["bm1"] },

@@ -1,10 +1,9 @@
 /** Alerts for builds that nobody has started by hand, and for negative verdicts on their runs. */
 import { matchAny } from "../../common/formats/prometheus";
 import type { Alert } from "../../site/plan/alerts";
-import { selectFailedJobs, selectSkippedJobs } from "../../site/plan/jobAlerts";
 import type { WorkloadsPlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
-import { buildJobId, buildName } from "./plan/definitions";
+import { buildName } from "./plan/definitions";
 import type { UnattendedBuild } from "./types";
 
 export function planUnattendedBuilds(site: SiteConfig): UnattendedBuild[] | undefined {
@@ -15,7 +14,6 @@ export function planUnattendedBuilds(site: SiteConfig): UnattendedBuild[] | unde
         .flatMap(([release, { builders, schedule }]) =>
             builders.map((builder) => ({
                 build: buildName(release, builder),
-                job: buildJobId(release, builder),
                 isScheduled: schedule !== undefined,
             })),
         );
@@ -24,20 +22,12 @@ export function planUnattendedBuilds(site: SiteConfig): UnattendedBuild[] | unde
 const WARNING = { severity: "warning", runbook: "work" } as const;
 
 /** Only the launcher knows of a run that found no builder in time, or never reached the store. */
-function selectSkipped({ build, job, isScheduled }: UnattendedBuild, isByStore: boolean): string {
-    const unreported = isByStore
-        ? `builds_skipped{build="${build}"} == 1`
-        : `${selectFailedJobs(`id="${job}"`)} unless on () builds_failed_run{build="${build}"}`;
-    if (!isScheduled) return `(${unreported}) and on () builds_tag_waiting{build="${build}"} == 1`;
-    return isByStore ? unreported : `${selectSkippedJobs(`id="${job}"`)} or (${unreported})`;
-}
-
-function createSkippedAlert(unattended: UnattendedBuild, page: string, isByStore: boolean): Alert {
-    const { build } = unattended;
+function createSkippedAlert({ build, isScheduled }: UnattendedBuild, page: string): Alert {
+    const skipped = `builds_skipped{build="${build}"} == 1`;
     return {
         ...WARNING,
         alert: "BuildSkipped",
-        expr: selectSkipped(unattended, isByStore),
+        expr: isScheduled ? skipped : `(${skipped}) and on () builds_tag_waiting{build="${build}"} == 1`,
         summary: `the build ${build} did not start when it was due, or ended without a result`,
         page,
         labels: { build },
@@ -52,7 +42,6 @@ export function listBuildAlerts({
     releaseChains = {},
 }: WorkloadsPlan): Alert[] {
     if (store === undefined) return [];
-    const isByStore = buildMetrics?.isLauncher === true;
     const runPage = `${store.url}results/{{ $labels.run }}/`;
     const failed: Alert = {
         ...WARNING,
@@ -92,10 +81,10 @@ export function listBuildAlerts({
         page: store.url,
     };
     return [
-        ...(isByStore ? [stuck] : []),
+        ...(buildMetrics?.launchesBuilds === true ? [stuck] : []),
         ...(deliveries === undefined ? [] : [differs, held]),
         ...(unattendedBuilds.length === 0 ? [] : [failed]),
-        ...unattendedBuilds.map((build) => createSkippedAlert(build, store.url, isByStore)),
+        ...unattendedBuilds.map((build) => createSkippedAlert(build, store.url)),
         ...(Object.keys(releaseChains).length === 0 ? [] : [negative]),
     ];
 }

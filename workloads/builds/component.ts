@@ -1,38 +1,29 @@
 import * as pulumi from "@pulumi/pulumi";
 import { createMarathonItem, type MarathonItemArgs } from "../../components/marathon/marathonWork";
-import { createMetronomeJob, type MetronomeWorkArgs } from "../../components/metronome/metronomeWork";
 import type { IScheduler } from "../../components/shared/schedulerService";
 import { ServiceGroup, type ServiceGroupArgs } from "../../components/shared/serviceGroup";
 import type { CreateWorkload } from "../../components/workload";
-import type { Work, WorkItem } from "../../site/plan/work";
+import type { WorkItem } from "../../site/plan/work";
 import { releaseTokenSecret } from "./plan/agents";
+import { launchTokenSecret } from "./plan/launcher";
 
-export interface ReleaseBuilderArgs extends Pick<Work, "jobs"> {
+export interface ReleaseBuilderArgs {
     readonly store: WorkItem;
     /** Runs the store. */
     readonly marathon: MarathonItemArgs & { readonly service: IScheduler };
-    /** Runs the builds. @default - the store launches them, and there are no jobs */
-    readonly metronome?: Pick<MetronomeWorkArgs, "server" | "secret" | "service">;
     /** Agent pools whose hosts have the files that store and builds use. */
     readonly pools: readonly pulumi.Resource[];
 }
 
-/** Release builds: an app that stores finished packages, and with Metronome a job for each build. */
+/** Release builds: an app that launches them and stores their packages. */
 export class ReleaseBuilder extends pulumi.ComponentResource {
     public constructor(
         name: string,
-        { store, jobs, marathon, metronome, pools }: ReleaseBuilderArgs,
+        { store, marathon, pools }: ReleaseBuilderArgs,
         opts?: pulumi.ComponentResourceOptions,
     ) {
         super("pulumi-mesos:workloads:ReleaseBuilder", name, {}, opts);
-        const storeApp = createMarathonItem(store, marathon, {
-            parent: this,
-            dependsOn: [...marathon.service.ready, ...pools],
-        });
-        for (const job of jobs) {
-            if (metronome === undefined) throw new Error(`the job ${job.name} needs \`metronome\``);
-            createMetronomeJob(job, metronome, { parent: this, dependsOn: [...metronome.service.ready, storeApp] });
-        }
+        createMarathonItem(store, marathon, { parent: this, dependsOn: [...marathon.service.ready, ...pools] });
         this.registerOutputs({});
     }
 }
@@ -44,31 +35,20 @@ export class ReleaseDelivery extends ServiceGroup {
     }
 }
 
-export const createBuilds: CreateWorkload = ({
-    plan,
-    core,
-    work,
-    marathon,
-    metronome,
-    pools,
-    dataOf,
-    options,
-    scoped,
-}) => {
+export const createBuilds: CreateWorkload = ({ plan, core, work, marathon, pools, dataOf, options, scoped }) => {
     const { site, zookeeper, masters } = core;
-    const { builds, deliveries } = plan;
+    const { builds, buildMetrics, deliveries } = plan;
     if (builds === undefined) return {};
-    const { items = [], jobs = [] } = work["builds"] ?? {};
-    const [store] = items;
+    const store = work["builds"]?.items[0];
     if (store !== undefined && marathon !== undefined)
-        new ReleaseBuilder(
-            scoped("builds"),
-            { store, jobs, marathon, metronome, pools: [...pools, ...dataOf(store.id)] },
-            options,
-        );
+        new ReleaseBuilder(scoped("builds"), { store, marathon, pools: [...pools, ...dataOf(store.id)] }, options);
     const releaseToken = site.secrets.value(releaseTokenSecret);
-    if (deliveries === undefined) return { builds, releaseToken };
+    const tokens = {
+        releaseToken,
+        ...(buildMetrics?.launchesBuilds === true && { launchToken: site.secrets.value(launchTokenSecret) }),
+    };
+    if (deliveries === undefined) return { builds, ...tokens };
     const after = [...zookeeper.ready, ...masters.ready];
     new ReleaseDelivery(scoped("deliveries"), { members: deliveries.members, site, after }, options);
-    return { builds, releaseToken, deliveries: deliveries.urls };
+    return { builds, ...tokens, deliveries: deliveries.urls };
 };

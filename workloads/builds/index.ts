@@ -13,20 +13,13 @@ import { checkBuildUsers } from "./checks/definitions";
 import { checkDeliveries } from "./checks/delivery";
 import { checkLauncher } from "./checks/launcher";
 import { checkSharedUsers } from "./checks/users";
+import { describeMove, findMovedRole, keepMetronomeUsers } from "./fromMetronome";
 import { buildSecrets, withBuildFiles } from "./plan/agents";
 import { planChains } from "./plan/chains";
-import {
-    buildDefinitions,
-    buildJobId,
-    planBuildMetrics,
-    planBuilds,
-    planJobs,
-    temporaryRelease,
-    storeAppId,
-} from "./plan/definitions";
+import { buildDefinitions, planBuildMetrics, planBuilds, planJobs, storeAppId } from "./plan/definitions";
 import { DELIVERY_USER, planDeliveries } from "./plan/delivery";
-import { isLaunchedByStore, launcherOf, roleOf } from "./plan/launcher";
-import { checkJobId, STORE_PAGE } from "./plan/pullChecks";
+import { launchesBuilds, roleOf } from "./plan/launcher";
+import { STORE_PAGE } from "./plan/pullChecks";
 import { reservedUsers, storeUserOf, withBuildUsers } from "./plan/users";
 import { demandOfBuild } from "./program/launcher/settings";
 import { buildsClasses } from "./rehearsal";
@@ -73,19 +66,8 @@ const placeDeliveries = ({ deliveries = {} }: BuildsConfig): Placement[] =>
         ],
     }));
 
-const listMetronomeNeeds = (config: BuildsConfig): Partial<Needs> => ({
-    metronomeClients: [{ host: config.store.host, user: storeUserOf(config) }],
-    // `pulumi-mesos build` creates them for a single run.
-    temporaryJobs: Object.entries(config.releases).flatMap(([release, { builders }]) =>
-        builders.map((builder) => buildJobId(temporaryRelease(release), builder)),
-    ),
-    verdictJobs: Object.entries(config.checks).flatMap(([check, { builders }]) =>
-        builders.map((builder) => checkJobId(check, builder)),
-    ),
-});
-
 function listLauncherNeeds(site: SiteConfig, config: BuildsConfig): Partial<Needs> {
-    if (!isLaunchedByStore(site)) return {};
+    if (!launchesBuilds(site)) return {};
     const { host, statusPort } = config.store;
     return {
         queues: [{ title: "the build store", host, port: statusPort, path: "/launcher" }],
@@ -117,7 +99,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
             { what: "the key to the mirror's private sources", reason: "Git's own protocol has no TLS" },
         ],
         reservedUsers: reservedUsers(site),
-        ...(launcherOf(site) === "store" ? listLauncherNeeds(site, config) : listMetronomeNeeds(config)),
+        ...listLauncherNeeds(site, config),
     };
 }
 
@@ -138,7 +120,7 @@ const tokenAlert: Alert = {
 };
 
 function listParts(plan: WorkloadsPlan): Partial<Parts> {
-    const { builds: store, buildMetrics, deliveries, unattendedBuilds } = plan;
+    const { builds: store, buildMetrics, deliveries } = plan;
     return {
         services: deliveries?.members,
         pages: [
@@ -151,7 +133,6 @@ function listParts(plan: WorkloadsPlan): Partial<Parts> {
             ...(buildMetrics?.hasChecks === true ? [{ group: "checks", alert: tokenAlert }] : []),
             ...listBuildAlerts(plan).map((alert) => ({ group: "builds", alert })),
         ],
-        watchedJobs: buildMetrics?.isLauncher === true ? [] : unattendedBuilds?.map(({ job }) => job),
     };
 }
 
@@ -159,8 +140,15 @@ export const builds: Workload = {
     name: "builds",
     title: "release builds",
     fields: buildsFields,
+    removedFields: { "workloads.builds.launcher": "remove it: the store launches all builds" },
     complete: withBuildUsers,
-    findChangedDefaults: (upgrade) => [...findSharedStore(upgrade), ...findUnheededVerdicts(upgrade)],
+    choose: (site, _choices, resources) => keepMetronomeUsers(site, resources),
+    checkDeployed: describeMove,
+    findChangedDefaults: (upgrade) => [
+        ...findSharedStore(upgrade),
+        ...findUnheededVerdicts(upgrade),
+        ...findMovedRole(upgrade),
+    ],
     rehearsal: { builds: buildsClasses },
     listNeeds,
     check(input, report) {

@@ -188,7 +188,7 @@ function adviseOnMishap({ job, run, reason }: LauncherStatus["mishaps"][number],
     return build && `\`pulumi-mesos build ${build}\` builds it now`;
 }
 
-/** Adds what only the store's own launcher knows: runs that have not reported yet, and tasks that never will. */
+/** Adds what only the launcher knows: runs that have not reported yet, and tasks that never will. */
 function withLaunches(status: JsonObject, { name, kind, facts }: WorkSubject, known: WorkState): WorkState {
     const launcher = status["launcher"] as LauncherStatus | undefined;
     const job = asString(facts?.["job"]);

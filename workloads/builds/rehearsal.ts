@@ -1,7 +1,7 @@
 /** A rehearsal keeps the store, so that its packages can be restored. It builds, fetches, reports and delivers nothing. */
 import { dropped, each, keep } from "../../site/rehearsal/fieldClass";
 
-export const buildsClasses = keep("user launcher principal publicStores", {
+export const buildsClasses = keep("user principal publicStores", {
     store: keep("host dir user port gitPort statusPort cpus memMiB caFile keepRuns keepReleases freeMiB lostSec", {
         publicUrl: dropped(),
     }),

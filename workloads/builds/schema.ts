@@ -145,12 +145,6 @@ const buildsSchema = z
             .default("nobody")
             // `withBuildUsers` replaces it, so editors and the reference must not show it.
             .meta({ default: undefined }),
-        launcher: z
-            .enum(["metronome", "store"])
-            .optional()
-            .describe(
-                "What starts the builds: Metronome, or the store as a framework of Mesos. Default: `metronome` if the site has it, otherwise `store`.",
-            ),
         principal: nonEmptyText(
             "Principal with which the store launches builds, in its first role. Unless `frameworks` declares it, it has the role `builds`. Default: `builds`.",
         ).optional(),

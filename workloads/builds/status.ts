@@ -1,14 +1,14 @@
 /** The store, its builds and checks, and the deliveries, as the work that `status` lists. */
-import type { WorkSubject } from "../../programs/pages/settings";
 import type { WorkloadsPlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import type { ReportedWork } from "../../site/workloads/work";
 import { buildJobId, buildName } from "./plan/definitions";
-import { isLaunchedByStore } from "./plan/launcher";
 import { checkBuildName, checkJobId } from "./plan/pullChecks";
 import { buildReaders } from "./readers";
 
-const report = (subject: WorkSubject & { readonly kind: keyof typeof buildReaders }): ReportedWork => ({
+const report = (
+    subject: Omit<ReportedWork, "describe"> & { readonly kind: keyof typeof buildReaders },
+): ReportedWork => ({
     ...subject,
     alias: subject.facts?.["job"] as string | undefined,
     describe: (status) => buildReaders[subject.kind].describe(status, subject),
@@ -18,15 +18,14 @@ export function reportBuilds(site: SiteConfig, plan: WorkloadsPlan): ReportedWor
     const { builds: config } = site.workloads;
     if (config === undefined || plan.builds === undefined) return [];
     const store = { host: config.store.host, url: plan.builds.url };
-    // Metronome's jobs are listed as jobs.
-    const ifOwn = (job: string): { job?: string } => (isLaunchedByStore(site) ? { job } : {});
     const releases = Object.entries(config.releases).flatMap(([release, { builders, qa }]) =>
         builders.map((builder) =>
             report({
                 ...store,
                 kind: "build",
                 name: buildName(release, builder),
-                facts: { hasQa: qa !== undefined, ...ifOwn(buildJobId(release, builder)) },
+                runFix: `\`pulumi-mesos build ${buildName(release, builder)}\` starts it, and with --stop it stops its runs`,
+                facts: { hasQa: qa !== undefined, job: buildJobId(release, builder) },
             }),
         ),
     );
@@ -36,7 +35,8 @@ export function reportBuilds(site: SiteConfig, plan: WorkloadsPlan): ReportedWor
                 ...store,
                 kind: "check",
                 name: buildName(check, builder),
-                facts: { build: checkBuildName(check, builder), ...ifOwn(checkJobId(check, builder)) },
+                runFix: "push to the pull request to check it again, or close it to stop its check",
+                facts: { build: checkBuildName(check, builder), job: checkJobId(check, builder) },
             }),
         ),
     );

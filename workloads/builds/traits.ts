@@ -16,7 +16,13 @@ export const buildsTraits: WorkloadTraits = {
     program: "mesos-builds",
     secrets: [
         { name: /^(builds|checks)-password$/, isOneLine: true },
-        { name: /^builds-launch-token$/, mayBeAbsent: true, isOneLine: true },
+        {
+            name: /^builds-launch-token$/,
+            mayBeAbsent: true,
+            isOneLine: true,
+            renewal:
+                "the store refuses the old token at once; give scripts that start builds the new one from the stack's outputs",
+        },
         { name: /^chain-(delivery|validation|production)-.+-key$/, mayBeAbsent: true, isOneLine: true },
         {
             name: /^builds-release-token$/,

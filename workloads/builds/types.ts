@@ -19,8 +19,6 @@ export interface BuildsPlan {
 /** A build that a schedule or a tag starts. */
 export interface UnattendedBuild {
     readonly build: string;
-    /** Its id in the launcher. */
-    readonly job: string;
     readonly isScheduled: boolean;
 }
 
@@ -45,8 +43,8 @@ declare module "../../site/plan/hostSpec" {
 declare module "../../site/plan/types" {
     interface WorkloadsPlan {
         readonly builds?: BuildsPlan;
-        /** Where the store serves its metrics, whether it checks pull requests, and whether it launches the builds. */
-        readonly buildMetrics?: Endpoint & { readonly hasChecks: boolean; readonly isLauncher: boolean };
+        /** Where the store serves its metrics, whether it checks pull requests, and whether it has builds to launch. */
+        readonly buildMetrics?: Endpoint & { readonly hasChecks: boolean; readonly launchesBuilds: boolean };
         readonly deliveries?: DeliveryPlan;
         readonly unattendedBuilds?: readonly UnattendedBuild[];
         /** The campaigns that use each build. */
@@ -59,6 +57,8 @@ declare module "../../components/workload" {
         readonly builds?: BuildsPlan;
         /** Lets a release manager accept and withdraw runs. */
         readonly releaseToken?: Output<string>;
+        /** Starts and stops builds. @default - there are no releases or checks */
+        readonly launchToken?: Output<string>;
         /** URLs of the deliveries' pages, by name. */
         readonly deliveries?: Readonly<Record<string, string>>;
     }

@@ -1,6 +1,5 @@
 /** Apps, pods and jobs that the servers have, but the site does not declare. No `up` changes or removes those that are not in its state. */
 import { compareNames } from "../../../common/wording";
-import { listNeeds } from "../../../site/workloads/workload";
 import { listDeclaredIds } from "../../../stack/declaredWork";
 import type { SiteServers } from "../servers";
 import type { UndeclaredWork } from "./model";
@@ -34,7 +33,7 @@ export async function readUndeclared(
     return {
         apps: subtract(apps, [...declared.apps, ...recordedIds]),
         pods: subtract(pods, [...declared.pods, ...recordedIds]),
-        jobs: subtract(jobs, [...declared.jobs, ...recordedIds, ...listNeeds(site, "temporaryJobs")]),
+        jobs: subtract(jobs, [...declared.jobs, ...recordedIds]),
         shared,
         unchecked: [...servers.failures.values()].sort(),
     };

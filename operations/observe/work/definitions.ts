@@ -1,7 +1,6 @@
 /** The state of the site's own apps, pods and jobs, from one request for each kind. */
 import { compareNames } from "../../../common/wording";
 import type { WorkState } from "../../../site/workloads/work";
-import { listNeeds } from "../../../site/workloads/workload";
 import { listDeclaredIds } from "../../../stack/declaredWork";
 import type { SiteServers } from "../servers";
 import type { WorkItem } from "./item";
@@ -39,7 +38,6 @@ export async function readDefinitionStates(
         client === undefined ? [] : servers.askBalancers(),
     ]);
     const recorded = new Set(recordedIds);
-    const verdictJobs = listNeeds(site, "verdictJobs");
     const listKind = (kind: "app" | "pod" | "job", states: States | undefined): WorkItem[] => {
         const server = kind === "job" ? "Metronome" : "Marathon";
         const isShared = (kind === "job" ? site.metronome : site.marathon)?.existing !== undefined;
@@ -51,7 +49,6 @@ export async function readDefinitionStates(
                 ? { state: "unknown", text: servers.failures.get(server) ?? `the site has no ${server}` }
                 : { state: "failing", text: `declared, but ${server} does not have it` };
         return [...new Set([...(declared?.[`${kind}s`] ?? []), ...own])]
-            .filter((name) => !verdictJobs.includes(name))
             .sort(compareNames)
             .map((name) => ({ kind, name, ...(states?.get(name) ?? otherwise) }));
     };

@@ -9,7 +9,7 @@ import type { StoreStatus } from "../../../workloads/builds/program/store";
 import { addressOf, AGENTS, on, QUORUM } from "./hosts";
 import { copyDir } from "./places";
 import { type Result, run } from "./processes";
-import { siteFetch } from "./siteFetch";
+import { siteFetch, type SiteRequest } from "./siteFetch";
 import type { Site } from "./stack";
 import { eventually } from "./steps";
 
@@ -17,7 +17,6 @@ import { eventually } from "./steps";
 export const STORE = AGENTS[2];
 export const UPSTREAM = "/srv/e2e-upstream";
 const DIR = "/srv/builds";
-const METRONOME = `http://${addressOf(QUORUM[2])}:9180`;
 const PAGE = `http://${addressOf(STORE)}:8731`;
 
 /** The repositories as they are somewhere else: builders cannot reach them. */
@@ -102,20 +101,24 @@ export function addBuilds(site: Site): void {
     });
 }
 
-async function ask(url: string, method = "GET"): Promise<{ status: number; text: string }> {
-    const answer = await siteFetch(url, { method, signal: AbortSignal.timeout(10_000) });
+async function ask(url: string, request: SiteRequest = {}): Promise<{ status: number; text: string }> {
+    const answer = await siteFetch(url, { ...request, signal: AbortSignal.timeout(10_000) });
     return { status: answer.status, text: await answer.text() };
 }
 
-/** Runs a build now, as the documentation tells. @returns Metronome's id of the run */
-export async function start(name: string): Promise<string> {
-    const { status, text } = await ask(`${METRONOME}/v1/jobs/builds.${name}.here/runs`, "POST");
-    expect(status).toBe(201);
-    return (JSON.parse(text) as { id: string }).id;
+async function askLauncher(name: string, path: string): Promise<string> {
+    const token = (await on(STORE, "cat /etc/mesos-builds/launch-token")).trim();
+    const request = { method: "POST", headers: { Authorization: `Bearer ${token}` } };
+    const { status, text } = await ask(`${PAGE}/launcher/jobs/builds.${name}.here/${path}`, request);
+    expect([status, text]).toEqual([200, expect.any(String)]);
+    return text;
 }
 
-export const stop = (name: string, run: string): Promise<unknown> =>
-    ask(`${METRONOME}/v1/jobs/builds.${name}.here/runs/${run}/actions/stop`, "POST");
+/** Runs a build now, as the documentation tells. @returns the launcher's id of the run */
+export const start = async (name: string): Promise<string> =>
+    (JSON.parse(await askLauncher(name, "runs")) as { id: string }).id;
+
+export const stop = (name: string, run: string): Promise<unknown> => askLauncher(name, `runs/${run}/stop`);
 
 export async function storeStatus(): Promise<StoreStatus | undefined> {
     try {

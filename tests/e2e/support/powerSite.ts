@@ -166,13 +166,6 @@ function describeSite(backup: object): object {
             workqueue: { roles: ["workqueue"] },
         },
         marathon: { members: [HEAD], ...schedulerSource("marathon") },
-        metronome: {
-            members: [HEAD],
-            ...schedulerSource("metronome"),
-            principal: "marathon",
-            // The store's host would get rules all the same.
-            access: { restricted: false },
-        },
     };
 }
 

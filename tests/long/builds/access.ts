@@ -37,6 +37,11 @@ export function restrictAccess(site: Site): void {
 
 export function testAccess(): void {
     beforeAll(async () => {
+        // A real Metronome comes with Java, whose keytool makes its keystore. The stand-in does not.
+        await on(
+            OTHER_BUILDER,
+            "DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends openjdk-17-jre-headless",
+        );
         await on(
             STORE,
             "systemd-run -q --collect --unit e2e-upstream python3 -m http.server -b 127.0.0.1 -d /srv/e2e-upstream 8790",
@@ -74,11 +79,10 @@ export function testAccess(): void {
         expect(await mayRun(BUILDER, "nobody", `git ls-remote git://${addressOf(STORE)}/closed`)).toBe(false);
     });
 
-    test("Metronome admits the store, its members and declared users, but no other task on their hosts", async () => {
+    test("Metronome admits its members and declared users, but no other task on their hosts", async () => {
         for (const [host, user, isAdmitted] of [
-            [STORE, "mesos-store", true],
-            [STORE, "daemon", true],
-            [STORE, "nobody", false],
+            [STORE, "mesos-store", false],
+            [OTHER_BUILDER, "daemon", true],
             [OTHER_BUILDER, "metronome", true],
             [OTHER_BUILDER, "mesos-build", false],
             [BUILDER, "root", false],
@@ -91,11 +95,15 @@ export function testAccess(): void {
     test.each(["start", "reload", "restart", "stop"])(
         "the rules are back after a %s of the system's own firewall",
         async (verb) => {
-            await on(STORE, `systemctl ${verb} nftables`);
-            await eventually("tasks are refused", async () => ((await reaches(STORE, "nobody")) ? undefined : true), {
-                timeoutSec: 15,
-            });
-            expect(await reaches(STORE, "mesos-store")).toBe(true);
+            await on(OTHER_BUILDER, `systemctl ${verb} nftables`);
+            await eventually(
+                "tasks are refused",
+                async () => ((await reaches(OTHER_BUILDER, "nobody")) ? undefined : true),
+                {
+                    timeoutSec: 15,
+                },
+            );
+            expect(await reaches(OTHER_BUILDER, "metronome")).toBe(true);
         },
     );
 
@@ -118,7 +126,8 @@ export function testRemoval(): void {
     test("its rules and the frameworks' nodes are removed with Metronome and Marathon", async () => {
         declare();
         await up();
-        for (const host of [SERVER, STORE]) expect(await on(host, "nft list ruleset")).not.toMatch(/metronome|by_user/);
+        for (const host of [SERVER, OTHER_BUILDER])
+            expect(await on(host, "nft list ruleset")).not.toMatch(/metronome|by_user/);
         const session = await openSession();
         const nodes = await session.getChildren("/").finally(() => session.close());
         expect(nodes.sort()).toEqual(["mesos", "zookeeper"]);

@@ -111,8 +111,8 @@ test("plan lists apps and jobs after the hosts, with those of workloads", () => 
     const { stdout } = site("plan", "-s", "prod");
     expect(stdout).toMatch(/^virtual machines: 21\napps: 4\n/m);
     expect(stdout).toMatch(/^ {2}\/web\/pages +2 instances +cpus:0.1 mem:128 disk:0$/m);
-    expect(stdout).toMatch(/^ {2}builds.daily.slc9 +0 1 \* \* \* Europe\/Zurich +cpus:20 /m);
-    expect(stdout).toMatch(/^ {2}builds.tagged.slc9 +on demand /m);
+    expect(stdout).toMatch(/^ {2}\/builds\/store +1 instance /m);
+    expect(stdout).toMatch(/^ {2}eos.certificate +0 8 \* \* 1-5 Europe\/Zurich +cpus:0.1 /m);
     const { apps, jobs, ...plan } = JSON.parse(site("plan", "-s", "prod", "--json").stdout) as WorkSummary;
     expect(plan).toMatchObject({ cluster: "alice" });
     expect(apps.at(-1)).toEqual({

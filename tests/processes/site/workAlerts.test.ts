@@ -8,7 +8,7 @@ import type { JsonObject } from "../../../common/json";
 import { JobWatch } from "../../../programs/exporter/jobs";
 import { formatSamples } from "../../../programs/exporter/metrics";
 import { formatStoreMetrics } from "../../../workloads/builds/program/report";
-import type { Store } from "../../../workloads/builds/program/store";
+import type { Store, StoreStatus } from "../../../workloads/builds/program/store";
 import { buildReaders } from "../../../workloads/builds/readers";
 import type { Status, Summary } from "../../../workloads/campaigns/program/api";
 import { formatCampaignMetrics } from "../../../workloads/campaigns/program/metrics";
@@ -115,31 +115,23 @@ withPromtool("a scheduled job that fails or is skipped links to its row", () => 
 
 withPromtool("a build gives one alert, whether it fails, is skipped, or never reaches the store", () => {
     const run = makeRun(1, { state: "failed" });
-    const job = `builds.${BUILD}`;
-    const failed = formatStoreMetrics(openHistory(dir, [run]).status()) + jobMetrics(job, FAILED);
+    const listFor = (status: StoreStatus, isReported: boolean, changes?: Tree, troubles: string[] = []): string[] => {
+        const mishaps = [{ job: `builds.${BUILD}`, build: BUILD, atMs: 0, text: "failed", isReported }];
+        const launcher = { leads: true, runs: [], schedules: [], mishaps, troubles };
+        return listFiring(formatStoreMetrics({ ...status, launcher }), changes);
+    };
     const follows = {
         "workloads builds releases daily schedule": undefined,
         "workloads builds releases daily follow": { source: "recipes", tags: "v*" },
     };
-    for (const changes of [{}, follows])
-        expect(listFiring(failed, changes)).toEqual([`BuildFailed ${storeUrl}results/${run.run}/`]);
-    for (const fields of [SKIPPED, FAILED])
-        expect(listFiring(jobMetrics(job, fields))).toEqual([`BuildSkipped ${storeUrl}`]);
+    const failed = openHistory(dir, [run]).status();
+    for (const changes of [undefined, follows])
+        expect(listFor(failed, true, changes)).toEqual([`BuildFailed ${storeUrl}results/${run.run}/`]);
     const mended = openHistory(dir, [run, makeRun(2)]).status();
-    expect(listFiring(formatStoreMetrics(mended))).toEqual([]);
-    const waiting = formatStoreMetrics({ ...mended, tags: [{ build: BUILD, tag: "v3", attempts: 0 }] });
-    expect(listFiring(waiting + jobMetrics(job, FAILED), follows)).toEqual([`BuildSkipped ${storeUrl}`]);
-});
-
-withPromtool("a store that launches the builds gives their alerts itself", () => {
-    const status = openHistory(dir, [makeRun(1)]).status();
-    const listFor = (isReported: boolean, troubles: string[] = []): string[] => {
-        const mishaps = [{ job: `builds.${BUILD}`, build: BUILD, atMs: 0, text: "failed", isReported }];
-        const launcher = { leads: true, runs: [], schedules: [], mishaps, troubles };
-        return listFiring(formatStoreMetrics({ ...status, launcher }), { "workloads builds launcher": "store" });
-    };
-    expect(listFor(false)).toEqual([`BuildSkipped ${storeUrl}`]);
-    expect(listFor(true, ["refused"])).toEqual([`BuildLauncherTrouble ${storeUrl}`]);
+    expect(listFor(mended, false)).toEqual([`BuildSkipped ${storeUrl}`]);
+    expect(listFor(mended, true, undefined, ["refused"])).toEqual([`BuildLauncherTrouble ${storeUrl}`]);
+    const waiting = { ...mended, tags: [{ build: BUILD, tag: "v3", attempts: 0 }] };
+    expect(listFor(waiting, false, follows)).toEqual([`BuildSkipped ${storeUrl}`]);
 });
 
 const [first, second] = [makeRun(1), makeRun(2)];

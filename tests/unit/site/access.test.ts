@@ -44,7 +44,8 @@ describe("users of tasks", () => {
         const { site, plan } = planned(example());
         expect(site.frameworks).toMatchObject({
             marathon: { users: ["task-marathon", "mesos-store"] },
-            metronome: { users: ["task-metronome", "mesos-build"] },
+            metronome: { users: ["task-metronome"] },
+            builds: { users: ["mesos-build"] },
         });
         for (const { agents } of plan.pools)
             expect(agents[0]?.users.map(({ name }) => name)).toEqual([
@@ -71,7 +72,7 @@ describe("users of tasks", () => {
 
     test.each([
         [{ "frameworks other": { users: ["mesos-build"] } }, "frameworks.other.users"],
-        [{ "metronome user": "mesos-build" }, "metronome.user"],
+        [{ "marathon user": "mesos-store" }, "marathon.user"],
     ])("%j is refused", (changes, path) => {
         expect(codes(faultsOf(example(changes)))).toEqual([`BUILDS_USER_SHARED ${path}`]);
     });
@@ -106,12 +107,11 @@ describe("Metronome", () => {
         expect(setOn(site, "mesos2", "metronomeClients")).toEqual([
             "10.0.0.1/32",
             "10.0.0.2/31",
-            "10.0.0.21/32",
             "10.0.1.1/32",
             "10.0.2.1/32",
         ]);
         expect(["store1", "build01", "arm01", "build02"].map((host) => setOn(site, host, "users"))).toEqual([
-            ["root", "mesos-store"],
+            undefined,
             ["root", "haproxy"],
             ["root", "pulumi-mesos"],
             undefined,
@@ -137,8 +137,8 @@ describe("Metronome", () => {
         expect(new Set(guarded)).toEqual(new Set([ports]));
     });
 
-    test("its security group admits the store's host, but not all hosts", () => {
-        expect(remotesOf(inCloud())).toEqual(["builds-metronome", "10.0.0.21/32", "10.9.0.0/16", "10.9.0.0/24"]);
+    test("its security group admits neither the store's host nor all hosts", () => {
+        expect(remotesOf(inCloud())).toEqual(["builds-metronome", "10.9.0.0/16", "10.9.0.0/24"]);
         const open = inCloud({ "metronome access": { restricted: false }, "firewall bareMetal": "open" });
         expect(remotesOf(open)).toContain("builds-hosts");
         expect(planOf(open).firewalls).toEqual([]);

@@ -81,8 +81,12 @@ test.each(SITES)("%s: no agent holds a secret that controls the masters", (name,
                 .filter((secret) => texts.includes(secret))
                 .map((secret) => [spec.host, spec.service.kind, secret]);
         });
-    // The example of DDS runs its framework on an agent, beside the commander. docs/security.md says what that login can do.
-    expect(found).toEqual(name === LAB ? [["bm6", "dds", "<principal-dds>"]] : []);
+    // The build store and the example of DDS are frameworks on agents. docs/security.md says what their logins can do.
+    const store = plan.workloads.buildMetrics?.name;
+    expect(found).toEqual([
+        ...(store === undefined ? [] : [[store, "mesosAgent", "<principal-builds>"]]),
+        ...(name === LAB ? [["bm6", "dds", "<principal-dds>"]] : []),
+    ]);
 });
 
 const readAgentPassword = ({ files }: HostSpec): string =>

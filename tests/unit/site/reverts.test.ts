@@ -106,7 +106,9 @@ test.each(["analysis", "builds", "dds", "hybrid", "workloads"])("the fields of a
 describe.each(["09ab702", "52f782f", "a66aec9", "d138a8f", "c5ccdbd", "6d63fc8", "c46d03b"])(
     "the lab of %s",
     (commit) => {
-        const released = parseExport(readFileSync(join(TESTS, "released", commit, "lab/stack-export.json"), "utf8"));
+        const all = parseExport(readFileSync(join(TESTS, "released", commit, "lab/stack-export.json"), "utf8"));
+        // The first `up` deletes these for good.
+        const released = all.filter(({ urn }) => !urn.includes("ReleaseBuilder$mesos:index:Metronome"));
         const site = decide(readSite(`released/${commit}/lab/Pulumi.lab.yaml`), released);
 
         test("keeps its ports and users by the record alone, as after the loss of all hosts", () => {

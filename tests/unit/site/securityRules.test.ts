@@ -188,7 +188,7 @@ describe("the model site", () => {
         );
 
     test.each([
-        [{}, [59, 30]],
+        [{}, [58, 30]],
         [withAddressGroups, [55, 20]],
     ])("with %j it has %j rules, and new hosts add none", (security, counts) => {
         const { cloud } = planModel(security);

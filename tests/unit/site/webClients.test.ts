@@ -48,7 +48,7 @@ test("the machines with security groups have rules of their own only for Metrono
     const plan = planOf(model());
     const machines = plan.firewalls?.filter(({ host }) => plan.instances.some((instance) => instance.host === host));
     const rules = JSON.stringify(machines);
-    expect(machines?.map(({ host }) => host)).toEqual(["alibuild03", "alimesos01", "alimesos02"]);
+    expect(machines?.map(({ host }) => host)).toEqual(["alimesos01", "alimesos02"]);
     expect([ADMINS, GATEWAYS, PHYSICISTS].filter((network) => rules.includes(network))).toEqual([ADMINS]);
 });
 

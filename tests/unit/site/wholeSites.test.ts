@@ -30,12 +30,7 @@ test("the builds", () => {
     const { workloads, items, jobs } = workOf("tests/sites/Pulumi.builds.yaml");
     const builds = workloads["builds"];
     expect(builds?.items.map(({ id }) => id)).toEqual(["/builds/store"]);
-    expect(builds?.jobs.map(({ name }) => name)).toEqual([
-        "builds.daily.el9",
-        "builds.daily.el9-arm",
-        "builds.o2-tag.el9",
-    ]);
-    expect([items, jobs]).toEqual([[], []]);
+    expect([builds?.jobs, items, jobs]).toEqual([[], [], []]);
 });
 
 test("the workloads", () => {

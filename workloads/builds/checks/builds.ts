@@ -6,7 +6,7 @@ import type { CheckInput, Report } from "../../../site/checks/report";
 import { formatPath } from "../../../site/fieldPath";
 import type { SiteConfig } from "../../../site/schema";
 import { distinguishingAttribute } from "../plan/definitions";
-import { isLaunchedByStore, principalOf } from "../plan/launcher";
+import { principalOf } from "../plan/launcher";
 import { storeUserOf } from "../plan/users";
 import type { BuildsConfig } from "../schema";
 import { checkPullChecks } from "./pullChecks";
@@ -45,7 +45,7 @@ function checkEnvironment(keys: readonly string[], environment: object, report: 
         );
 }
 
-/** The name becomes part of the id of a job, in which Metronome does not allow two dashes in a row. */
+/** The name becomes part of the ids of tasks, in which dots and underscores separate the parts. */
 function checkJobName(code: string, path: string, name: string, report: Report): void {
     if (!/^[a-z0-9]+(-[a-z0-9]+)*$/.test(name))
         report.addError(code, path, "is not a valid name", {
@@ -58,16 +58,14 @@ function checkUsers(builds: BuildsConfig, storePool: string, site: SiteConfig, r
     const builderPools = Object.values(builds.builders).map(({ pool }) => pool);
     const isShared = builds.store.user === undefined;
     // The rights of an existing server are not known.
-    const principalIfOwn = (kind: "marathon" | "metronome"): string | undefined =>
-        site[kind]?.members === undefined ? undefined : site[kind].principal;
-    const launcher = isLaunchedByStore(site) ? principalOf(builds) : principalIfOwn("metronome");
+    const marathon = site.marathon?.members === undefined ? undefined : site.marathon.principal;
     const uses = [
-        { path: pathOf("user"), user: builds.user, pools: builderPools, principal: launcher },
+        { path: pathOf("user"), user: builds.user, pools: builderPools, principal: principalOf(builds) },
         {
             path: isShared ? pathOf("user") : pathOf("store", "user"),
             user: storeUserOf(builds),
             pools: isShared && builderPools.includes(storePool) ? [] : [storePool],
-            principal: principalIfOwn("marathon"),
+            principal: marathon,
         },
     ];
     for (const { path, user, pools, principal = "" } of uses) {

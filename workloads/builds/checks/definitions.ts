@@ -1,7 +1,7 @@
 /** Apps, pods and jobs must not run as the users of release builds. */
 import { asObject, objectsIn } from "../../../common/json";
 import type { DeclaredWork, DefinitionReport } from "../../../site/checks/definitions/work";
-import { buildJobId, storeAppId } from "../plan/definitions";
+import { storeAppId } from "../plan/definitions";
 import { reservedUsers } from "../plan/users";
 import { buildUserRisk } from "./users";
 
@@ -21,9 +21,5 @@ export function checkBuildUsers({ site, items, jobs }: DeclaredWork, report: Def
             checkUser(user, `${source}/containers(${index})/user`),
         );
     }
-    const builds = Object.entries(site.workloads.builds?.releases ?? {}).flatMap(([release, { builders }]) =>
-        builders.map((builder) => buildJobId(release, builder)),
-    );
-    for (const { definition, source } of jobs)
-        if (!builds.includes(definition.id)) checkUser(asObject(definition["run"])["user"], `${source}/run/user`);
+    for (const { definition, source } of jobs) checkUser(asObject(definition["run"])["user"], `${source}/run/user`);
 }

@@ -1,11 +1,11 @@
-/** What launches the builds. Metronome's jobs have checks of their own. */
+/** What the store needs to launch builds: a principal, valid schedules, and room in its quota. */
 import { checkSchedule } from "../../../clients/metronome/definitions/schedule";
 import type { CheckInput, Report } from "../../../site/checks/report";
 import { formatPath } from "../../../site/fieldPath";
 import type { SiteConfig } from "../../../site/schema";
 import { listNeeds } from "../../../site/workloads/workload";
 import { planJobs } from "../plan/definitions";
-import { isLaunchedByStore, launcherOf, principalOf, roleOf } from "../plan/launcher";
+import { launchesBuilds, principalOf, roleOf } from "../plan/launcher";
 import type { BuildsConfig } from "../schema";
 
 const PRINCIPAL_PATH = "workloads.builds.principal";
@@ -61,19 +61,7 @@ function checkQuota(site: SiteConfig, builds: BuildsConfig, report: Report): voi
 
 export function checkLauncher({ site }: CheckInput, report: Report): void {
     const { builds } = site.workloads;
-    if (builds === undefined) return;
-    if (builds.launcher === "metronome" && site.metronome === undefined)
-        report.addError("BUILDS_LAUNCHER", "workloads.builds.launcher", "the site has no Metronome", {
-            value: builds.launcher,
-            allowed: "store",
-            fix: "remove this setting, and the store launches the builds",
-        });
-    if (builds.principal !== undefined && launcherOf(site) === "metronome")
-        report.addWarning("BUILDS_PRINCIPAL", PRINCIPAL_PATH, "has no effect, because Metronome launches the builds", {
-            value: builds.principal,
-            fix: "remove it, or set workloads.builds.launcher: store",
-        });
-    if (!isLaunchedByStore(site)) return;
+    if (builds === undefined || !launchesBuilds(site)) return;
     checkOwnPrincipal(site, principalOf(builds), report);
     checkSchedules(builds, report);
     checkQuota(site, builds, report);

@@ -5,7 +5,7 @@ import { formatPath } from "../../../site/fieldPath";
 import { schedulerUser } from "../../../site/plan/schedulers";
 import type { SiteConfig } from "../../../site/schema";
 import { listNeeds } from "../../../site/workloads/workload";
-import { launcherOf, principalOf } from "../plan/launcher";
+import { principalOf } from "../plan/launcher";
 import { reservedUsers, storeUserOf } from "../plan/users";
 
 export const buildUserRisk = "could read the store's password and replace released packages";
@@ -17,20 +17,20 @@ function checkNobody(site: SiteConfig, report: Report): void {
     report.addWarning("USER_NOBODY", path, `every task of this user ${buildUserRisk}`, describeNobody(site));
 }
 
-/** Only Marathon and the launcher need the users of builds, and not for tasks that name none. */
+/** Only Marathon and the store need the users of builds, and not for tasks that name none. */
 function checkReservedUsers(site: SiteConfig, report: Report): void {
     const { marathon, metronome, taskUsers } = site;
     const reserved = reservedUsers(site);
     const { builds } = site.workloads;
     // Also without releases, as in a rehearsal.
-    const ofStore = builds !== undefined && launcherOf(site) === "store" ? principalOf(builds) : undefined;
+    const ofStore = builds && principalOf(builds);
     const reportUser = (path: string, user: string, fix: string): void => {
         const message = `builds use this user: other tasks ${buildUserRisk}`;
         if (taskUsers === "separate") report.addError("BUILDS_USER_SHARED", path, message, { value: user, fix });
         else report.addWarning("BUILDS_USER_SHARED", path, message, { value: user, fix });
     };
     for (const [principal, { users }] of Object.entries(site.frameworks)) {
-        if ([marathon?.principal, metronome?.principal, ofStore].includes(principal)) continue;
+        if ([marathon?.principal, ofStore].includes(principal)) continue;
         for (const user of users.filter((name) => reserved.includes(name)))
             reportUser(formatPath(["frameworks", principal, "users"]), user, "give the framework another user");
     }

@@ -1,5 +1,4 @@
 /** What release builds, checks of pull requests and their store need on hosts. */
-import { trustedAuthorities } from "../../../site/plan/certificates";
 import type { PlanContext } from "../../../site/plan/context";
 import { jsonFile, managedDirectory, managedFile } from "../../../site/plan/files";
 import { mesosClientTls } from "../../../site/plan/mesosTls";
@@ -15,7 +14,7 @@ import type { BuildsConfig } from "../schema";
 import { listChainParts, listProductions } from "./chains";
 import { planJobs } from "./definitions";
 import { listDeliveries } from "./delivery";
-import { FRAMEWORK_NAME, isLaunchedByStore, launcherPaths, launchTokenSecret, principalOf, roleOf } from "./launcher";
+import { FRAMEWORK_NAME, launchesBuilds, launcherPaths, launchTokenSecret, principalOf, roleOf } from "./launcher";
 import { builderLogin, chainKeySecret, etc, keysDir, loginsFile, productionsFile, releaseTokenFile } from "./logins";
 import {
     checkCopiesDir,
@@ -23,7 +22,6 @@ import {
     checkPasswordSecret,
     checkSecrets,
     givenSecretFile,
-    metronomeAuthoritiesFile,
     hasChecks,
     listCheckPools,
     listGivenSecrets,
@@ -35,7 +33,7 @@ export const releaseTokenSecret = "builds-release-token";
 
 export function buildSecrets(site: SiteConfig): SecretPlan[] {
     if (site.workloads.builds === undefined) return [];
-    const names = [passwordSecret, releaseTokenSecret, ...(isLaunchedByStore(site) ? [launchTokenSecret] : [])];
+    const names = [passwordSecret, releaseTokenSecret, ...(launchesBuilds(site) ? [launchTokenSecret] : [])];
     // Campaigns declare their own keys.
     const keys = listDeliveries(site).map(([name]) => chainKeySecret(`delivery-${name}`));
     return [...[...names, ...keys].map((name) => ({ name, length: 32 })), ...checkSecrets(site)];
@@ -109,9 +107,7 @@ export function withBuildFiles(context: PlanContext, pool: string, spec: HostSpe
         }
         for (const part of parts) files[`${keysDir}/${part}`] = secretFile(owner, secretMark(chainKeySecret(part)));
         for (const name of listGivenSecrets(site)) files[givenSecretFile(name)] = secretFile(owner, secretMark(name));
-        const ca = site.metronome?.existing?.ca ?? trustedAuthorities(site.metronome?.tls);
-        if (ca !== undefined) files[metronomeAuthoritiesFile] = managedFile(ca);
-        if (isLaunchedByStore(site)) Object.assign(files, planLauncherFiles(context, builds, spec.connection.address));
+        if (launchesBuilds(site)) Object.assign(files, planLauncherFiles(context, builds, spec.connection.address));
     }
     const agent = addProgram({ ...spec, directories, files, preflight: { ...spec.preflight, freeMiB } }, hostProgram);
     return isBuilder ? addEnvironment(agent, hostProgram.environment, site) : agent;

@@ -1,4 +1,4 @@
-/** Release builds: the store as an app, and each build and each check of pull requests as a job of its launcher. */
+/** Release builds: the store as an app, and each build and each check of pull requests as a job that the store launches. */
 import type { Definition } from "../../../clients/definitions/files";
 import { readAttribute } from "../../../clients/mesos/attributes";
 import { type JsonObject, omitUndefined } from "../../../common/json";
@@ -6,16 +6,15 @@ import { programDigest } from "../../../common/programMark";
 import { formatPath } from "../../../site/fieldPath";
 import { expandNames } from "../../../site/plan/hosts";
 import { domainUrl } from "../../../site/plan/pages";
-import { schedulerServer } from "../../../site/plan/schedulers";
 import type { SitePlan, WorkloadsPlan } from "../../../site/plan/types";
 import type { PoolConfig, SiteConfig } from "../../../site/schema";
 import { bundleOf } from "../../../site/workloads/hostProgram";
-import { type Job, KILL_GRACE_SEC } from "../program/launcher/settings";
-import { type BuildText, CHECK_LOGIN, type MetronomeAccess, type StoreText } from "../program/settings";
+import type { Job } from "../program/launcher/settings";
+import { type BuildText, CHECK_LOGIN, type StoreText } from "../program/settings";
 import hostProgram from "../program.json";
 import type { BuildsConfig } from "../schema";
 import type { BuildsPlan } from "../types";
-import { isLaunchedByStore, launcherOf, launcherPaths } from "./launcher";
+import { launchesBuilds, launcherPaths } from "./launcher";
 import { builderLogin, keysDir, loginsFile, productionsFile, releaseTokenFile } from "./logins";
 import {
     checkBuildName,
@@ -23,7 +22,6 @@ import {
     checkJobId,
     checkPasswordFile,
     checksSettings,
-    metronomeSettings,
     hasChecks,
     STORE_PAGE,
 } from "./pullChecks";
@@ -32,7 +30,7 @@ import { checkUser, storeUserOf } from "./users";
 type ReleaseConfig = BuildsConfig["releases"][string];
 type BuilderConfig = BuildsConfig["builders"][string];
 /** What the definitions depend on of the plan. */
-type BuildsContext = Pick<SitePlan, "pools" | "schedulers"> & Partial<Pick<SitePlan, "workloads">>;
+type BuildsContext = Pick<SitePlan, "pools"> & Partial<Pick<SitePlan, "workloads">>;
 
 export const storeAppId = "/builds/store";
 export const buildJobId = (release: string, builder: string): string => `builds.${release}.${builder}`;
@@ -126,7 +124,7 @@ function listBuilds({ releases, checks }: BuildsConfig): Build[] {
 }
 
 /**
- * The settings of a build. Their order is part of the job's definition.
+ * The settings of a build.
  * @param address of the store
  */
 function buildText(
@@ -171,7 +169,6 @@ function buildText(
     };
 }
 
-/** A build as either launcher needs it. */
 export interface PlannedJob {
     readonly id: string;
     /** In the stack file. */
@@ -204,31 +201,8 @@ export function planJobs(config: BuildsConfig, site: SiteConfig, address: string
     });
 }
 
-export function jobDefinition({ id, job }: PlannedJob): JsonObject {
-    const { build, mark, schedule, startWithinSec } = job;
-    return omitUndefined({
-        id,
-        description: `aliBuild of ${build.packages.join(", ")} for ${build.architecture}`,
-        run: {
-            cmd: job.command,
-            cpus: job.cpus,
-            mem: job.memMiB,
-            disk: job.diskMiB,
-            user: job.user,
-            env: { MESOS_BUILD: JSON.stringify(build) },
-            placement: { constraints: mark ? [{ attribute: mark.attribute, operator: "IS", value: mark.value }] : [] },
-            maxLaunchDelay: startWithinSec,
-            taskKillGracePeriodSeconds: KILL_GRACE_SEC,
-            restart: { policy: "NEVER" },
-        },
-        schedules: schedule && [
-            { id: "schedule", ...schedule, startingDeadlineSeconds: startWithinSec, concurrencyPolicy: "FORBID" },
-        ],
-    });
-}
-
 /** The scheduled builds, whose runs the store watches. */
-function patrolSettings({ releases }: BuildsConfig, metronome: MetronomeAccess | undefined): StoreText["patrol"] {
+function patrolSettings({ releases }: BuildsConfig): StoreText["patrol"] {
     const jobs = Object.entries(releases).flatMap(([release, { builders, schedule }]) =>
         schedule === undefined
             ? []
@@ -238,20 +212,18 @@ function patrolSettings({ releases }: BuildsConfig, metronome: MetronomeAccess |
                   startWithinSec: schedule.startWithinSec,
               })),
     );
-    return jobs.length === 0 || metronome?.urls.length === 0 ? undefined : { ...metronome, jobs };
+    return jobs.length === 0 ? undefined : { jobs };
 }
 
-function followSettings(config: BuildsConfig, metronome: MetronomeAccess | undefined): StoreText["follow"] {
+function followSettings(config: BuildsConfig): StoreText["follow"] {
     const builds = listBuilds(config).flatMap(({ jobId, name, release: { follow } }) =>
         follow === undefined ? [] : { job: jobId, build: name, ...follow },
     );
-    return builds.length === 0 ? undefined : { metronome, builds };
+    return builds.length === 0 ? undefined : { builds };
 }
 
 function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsContext): JsonObject {
     const { store, mirror } = config;
-    const metronome =
-        launcherOf(site) === "store" ? undefined : metronomeSettings(schedulerServer("metronome", site, plan));
     const launcher = { settingsFile: launcherPaths.settings, tokenFile: launcherPaths.token };
     const settings: StoreText = {
         dir: store.dir,
@@ -268,17 +240,16 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
             credentialFile: mirror.credentialFile,
             automatic: mirror.automatic ? undefined : false,
         },
-        launcher: isLaunchedByStore(site) ? launcher : undefined,
-        patrol: patrolSettings(config, metronome),
+        launcher: launchesBuilds(site) ? launcher : undefined,
+        patrol: patrolSettings(config),
         checks: checksSettings(
             config,
-            metronome,
             domainUrl(site, STORE_PAGE) ?? `http://${storeAddress(config, plan)}:${store.statusPort}`,
         ),
         deliveries: plan.workloads?.deliveries?.urls,
         // No campaign can use a release without a delivery.
         ...(plan.workloads?.deliveries && { keysDir, productionsFile }),
-        follow: followSettings(config, metronome),
+        follow: followSettings(config),
         chains: plan.workloads?.releaseChains,
         tokenFile: releaseTokenFile,
     };
@@ -315,14 +286,12 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
     };
 }
 
-/** The store and the builds that Metronome launches, in the form of definitions that were read from files. */
+/** The store, in the form of a definition that was read from a file. */
 export function buildDefinitions(site: SiteConfig, plan: BuildsContext): Definition[] {
     const { builds } = site.workloads;
     if (builds === undefined) return [];
-    const planned = launcherOf(site) === "store" ? [] : planJobs(builds, site, storeAddress(builds, plan));
-    const jobs = planned.map((job): Definition => ({ kind: "job", definition: jobDefinition(job), source: job.path }));
     const store = storeDefinition(builds, site, plan);
-    return [{ kind: "app", definition: store, source: "workloads.builds.store" }, ...jobs];
+    return [{ kind: "app", definition: store, source: "workloads.builds.store" }];
 }
 
 export function planBuilds(site: SiteConfig, plan: Pick<SitePlan, "pools">): BuildsPlan | undefined {
@@ -347,6 +316,6 @@ export function planBuildMetrics(site: SiteConfig, plan: Pick<SitePlan, "pools">
         address: storeAddress(builds, plan),
         port: statusPort,
         hasChecks: hasChecks(builds),
-        isLauncher: isLaunchedByStore(site),
+        launchesBuilds: launchesBuilds(site),
     };
 }

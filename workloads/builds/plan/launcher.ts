@@ -1,4 +1,4 @@
-/** Who launches the builds, and as whom the store does so. */
+/** As whom the store launches builds. */
 import type { SiteConfig } from "../../../site/schema";
 import type { BuildsConfig } from "../schema";
 
@@ -15,20 +15,10 @@ export const FRAMEWORK_NAME = "builds";
 
 export const principalOf = ({ principal = FRAMEWORK_NAME }: BuildsConfig): string => principal;
 
-export const launcherOf = ({ metronome, workloads }: SiteConfig): "metronome" | "store" =>
-    workloads.builds?.launcher ?? (metronome === undefined ? "store" : "metronome");
-
 /** A store without releases and checks has nothing to launch, and needs no rights in Mesos. */
-export function isLaunchedByStore(site: SiteConfig): boolean {
+export function launchesBuilds(site: SiteConfig): boolean {
     const { releases, checks } = site.workloads.builds ?? {};
-    return launcherOf(site) === "store" && Object.keys({ ...releases, ...checks }).length > 0;
-}
-
-/** The principal that starts the tasks of builds. */
-export function findLaunchingPrincipal(site: SiteConfig): string | undefined {
-    const { builds } = site.workloads;
-    if (builds !== undefined && isLaunchedByStore(site)) return principalOf(builds);
-    return site.metronome?.principal;
+    return Object.keys({ ...releases, ...checks }).length > 0;
 }
 
 export const roleOf = ({ frameworks }: SiteConfig, builds: BuildsConfig): string =>

@@ -1,9 +1,8 @@
 /** Checks of pull requests: their names, their secrets, and the store's settings for them. */
-import type { SecretPlan, ServerPlan } from "../../../site/plan/types";
+import type { SecretPlan } from "../../../site/plan/types";
 import type { SiteConfig } from "../../../site/schema";
-import { CHECK_PREFIX, type MetronomeAccess, type StoreText } from "../program/settings";
+import { CHECK_PREFIX, type StoreText } from "../program/settings";
 import type { BuildsConfig } from "../schema";
-import { launcherOf } from "./launcher";
 
 /** Its name below `pages.domain`. */
 export const STORE_PAGE = "builds";
@@ -12,7 +11,6 @@ export type PullCheckConfig = BuildsConfig["checks"][string];
 
 export const checkPasswordSecret = "checks-password";
 export const checkPasswordFile = "/etc/mesos-builds/checks-password";
-export const metronomeAuthoritiesFile = "/etc/mesos-builds/metronome-authorities.pem";
 export const givenSecretFile = (name: string): string => `/etc/mesos-builds/secret-${name}`;
 
 export const checkJobId = (check: string, builder: string): string => `checks.${check}.${builder}`;
@@ -26,31 +24,15 @@ export const listCheckPools = ({ checks, builders }: BuildsConfig): string[] => 
     ...new Set(Object.values(checks).flatMap((check) => check.builders.flatMap((name) => builders[name]?.pool ?? []))),
 ];
 
-/** The stack's secrets that the store reads: the tokens, and the password of an existing Metronome. */
-export function listGivenSecrets(site: SiteConfig): string[] {
-    const { builds } = site.workloads;
-    const tokens = Object.values(builds?.checks ?? {}).map(({ tokenSecret }) => tokenSecret);
-    const password = launcherOf(site) === "store" ? undefined : site.metronome?.existing?.passwordSecret;
-    const asksMetronome =
-        tokens.length > 0 ||
-        Object.values(builds?.releases ?? {}).some(({ schedule, follow }) => (schedule ?? follow) !== undefined);
-    return [...new Set(asksMetronome && password !== undefined ? [...tokens, password] : tokens)];
-}
+/** The stack's secrets that the store reads: the forges' tokens. */
+export const listGivenSecrets = (site: SiteConfig): string[] => [
+    ...new Set(Object.values(site.workloads.builds?.checks ?? {}).map(({ tokenSecret }) => tokenSecret)),
+];
 
 export function checkSecrets(site: SiteConfig): SecretPlan[] {
     const given = listGivenSecrets(site).map((name) => ({ name, length: 0, given: true }));
     const { builds } = site.workloads;
     return builds !== undefined && hasChecks(builds) ? [{ name: checkPasswordSecret, length: 32 }, ...given] : given;
-}
-
-/** How the store reaches Metronome. */
-export function metronomeSettings({ urls, ca, user, passwordSecret }: ServerPlan): MetronomeAccess {
-    const hasLogin = user !== undefined && passwordSecret !== undefined;
-    return {
-        urls: [...urls],
-        caFile: ca && metronomeAuthoritiesFile,
-        login: hasLogin ? { user, passwordFile: givenSecretFile(passwordSecret) } : undefined,
-    };
 }
 
 /** @returns undefined if neither the check nor the URL of its source says where the repository is */
@@ -70,11 +52,7 @@ export function locateRepository(
 }
 
 /** @param storeUrl the store's page, as builders reach it */
-export function checksSettings(
-    config: BuildsConfig,
-    metronome: MetronomeAccess | undefined,
-    storeUrl: string,
-): StoreText["checks"] {
+export function checksSettings(config: BuildsConfig, storeUrl: string): StoreText["checks"] {
     if (!hasChecks(config)) return undefined;
     const repositories = Object.entries(config.checks).flatMap(([name, check]) => {
         const location = locateRepository(check, config.mirror.sources[check.source] ?? "");
@@ -89,7 +67,6 @@ export function checksSettings(
         return [{ name, forge, ...location, tokenFile, branches, trustedUsers, parallel, everySec, retrySec, builds }];
     });
     return {
-        metronome,
         url: (config.store.publicUrl ?? storeUrl).replace(/\/+$/, ""),
         repositories,
     };

@@ -2,7 +2,7 @@
 import { taskUserOf, withPoolUsers } from "../../../site/plan/taskUsers";
 import type { SiteConfig, SiteDeclaration } from "../../../site/schema";
 import type { BuildsConfig } from "../schema";
-import { findLaunchingPrincipal, FRAMEWORK_NAME, isLaunchedByStore, principalOf } from "./launcher";
+import { FRAMEWORK_NAME, launchesBuilds, principalOf } from "./launcher";
 import { hasChecks } from "./pullChecks";
 
 /** Runs the code of pull requests. */
@@ -18,7 +18,7 @@ export function reservedUsers({ workloads: { builds } }: SiteConfig): string[] {
 }
 
 /** Adds it as the last user: the first is that of tasks which name none. */
-function allowUser(site: SiteConfig, principal: string | undefined, user: string): SiteConfig {
+export function allowUser(site: SiteConfig, principal: string | undefined, user: string): SiteConfig {
     const framework = site.frameworks[principal ?? ""];
     if (principal === undefined || framework?.users.includes(user) !== false) return site;
     return {
@@ -30,14 +30,14 @@ function allowUser(site: SiteConfig, principal: string | undefined, user: string
 /** Declares the principal of a store that launches builds, unless the stack file does. */
 function withPrincipal(site: SiteConfig, user = "nobody"): SiteConfig {
     const { builds } = site.workloads;
-    if (builds === undefined || !isLaunchedByStore(site) || Object.hasOwn(site.frameworks, principalOf(builds)))
+    if (builds === undefined || !launchesBuilds(site) || Object.hasOwn(site.frameworks, principalOf(builds)))
         return site;
     const rights = { roles: [FRAMEWORK_NAME], users: [user], reserve: false, viewTasks: false };
     return { ...site, frameworks: { ...site.frameworks, [principalOf(builds)]: rights } };
 }
 
 /**
- * Fills in the users that the stack file leaves out, lets the pools create them, and lets the schedulers start builds and store.
+ * Fills in the users that the stack file leaves out, lets the pools create them, and lets the store start builds and Marathon the store.
  * @param declared as written, which tells a default from a `nobody` that is meant
  */
 export function withBuildUsers(parsed: SiteConfig, declared: SiteDeclaration): SiteConfig {
@@ -50,11 +50,11 @@ export function withBuildUsers(parsed: SiteConfig, declared: SiteDeclaration): S
         const store = { ...builds.store, user: builds.store.user ?? ownUsers.store };
         site = { ...site, workloads: { ...site.workloads, builds: { ...builds, user, store } } };
         used.push(user, store.user);
-        site = allowUser(site, findLaunchingPrincipal(site), user);
+        site = allowUser(site, principalOf(builds), user);
         site = allowUser(site, site.marathon?.principal, store.user);
         if (hasChecks(builds)) {
             used.push(checkUser);
-            site = allowUser(site, findLaunchingPrincipal(site), checkUser);
+            site = allowUser(site, principalOf(builds), checkUser);
         }
     }
     return withPoolUsers(site, [...Object.keys(site.frameworks).map(taskUserOf), ...Object.values(ownUsers)], used);

@@ -65,17 +65,17 @@ class BuildRun {
     }
 
     /**
-     * Asks the store for the tag to build.
+     * Asks the store whether this run is needed, and for the tag to build.
      * @returns this run with that tag; "none" if the run is not needed; undefined when the store could not be reached
      */
     public async withNextTag(): Promise<BuildRun | "none" | undefined> {
         const { build, log } = this.options;
         const { follow, recipes, tags } = build;
-        if (follow === undefined) return this;
         const claim = (await this.store.ask("/tags", { build: build.name, task: this.progress().task })) as
             { tag?: string; last?: string; isSpare?: true } | undefined;
+        if (claim?.isSpare === true) return "none";
+        if (follow === undefined) return this;
         if (claim === undefined) return undefined;
-        if (claim.isSpare === true) return "none";
         if (claim.tag === undefined && follow.hasSchedule) return this;
         const tag = claim.tag ?? claim.last;
         if (tag === undefined) throw new Error(`${follow.source} has no tag that this release follows; push one`);

@@ -1,4 +1,4 @@
-/** Answers the signed requests of builders: `/mirror` for a source, `/tags` for a tag to build, and `/checks` for a pull request to check. */
+/** Answers the signed requests of builders: `/mirror` for a source, `/tags` before each build of a release, and `/checks` for a pull request to check. */
 import * as z from "zod";
 import type { Answer, HttpRequest } from "../../../programs/service/httpServer";
 import { findSigner, SIGNATURE_HEADER } from "./logins";
@@ -27,8 +27,7 @@ export async function answerBuilder({ path, headers, readBody }: HttpRequest, st
         const follower = store.followers.find((one) => one.build === build);
         if (follower?.isPaused === true) return [503, "text/plain", "no tag is built at present; ask again\n"];
         const claim = follower?.claim(run) ?? {};
-        // Another run has taken the tag for which this one was started.
-        const isSpare = claim.tag === undefined && task !== undefined && store.launcher?.isRequested(task) === false;
+        const isSpare = claim.tag === undefined && task !== undefined && store.launcher?.isSpare(task) === true;
         return toAnswer(isSpare ? { isSpare } : claim);
     }
     // Otherwise a pull request could read any repository with the store's credentials.

@@ -6,19 +6,16 @@
  *     MESOS_BUILDS_STORE='{…}' mesos-builds store
  *     mesos-builds deliver [--once] FILE
  */
-import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as z from "zod";
-import { MetronomeClient } from "../../../clients/metronome/client";
 import { exitWith, logLine, messageOf, VERSION } from "../../../programs/service/process";
 import { buildRelease, checkNextPull } from "./build";
 import { runDelivery } from "./delivery/main";
 import { tidyCopies } from "./git";
-import { launchByMetronome, type Launcher } from "./launcher/launcher";
 import type { StoreLauncher } from "./launcher/storeLauncher";
 import { Patrol } from "./patrol";
 import { startFileServers, startPageServer } from "./serve";
-import { buildSchema, type MetronomeAccess, type PatrolConfig, storeSchema } from "./settings";
+import { buildSchema, type PatrolConfig, storeSchema } from "./settings";
 import { Store } from "./store";
 
 const PROCESS_INTERVAL_MS = 500;
@@ -27,8 +24,6 @@ const QUEUES_INTERVAL_MS = 3000;
 const CHAIN_INTERVAL_MS = 10_000;
 const HELD_INTERVAL_MS = 2000;
 const TIDY_INTERVAL_MS = 6 * 3_600_000;
-/** Errors are logged soon, and the next patrol tries again. */
-const METRONOME_PATIENCE = { answerMs: 10_000, failoverMs: 10_000, retryMs: 300 };
 
 function readVariable<T>(variable: string, schema: z.ZodType<T>): T {
     const text = process.env[variable];
@@ -45,7 +40,8 @@ async function runBuild(): Promise<void> {
     process.on("SIGTERM", () => stop.abort()).on("SIGINT", () => stop.abort());
     const options = { build, folder: "builds", signal: stop.signal, log: logLine };
     const record = await (build.checkedSource === undefined ? buildRelease(options) : checkNextPull(options));
-    if (record === "none") exitWith(0, `no ${build.checkedSource === undefined ? "tag" : "pull request"} is waiting`);
+    if (record === "none")
+        exitWith(0, build.checkedSource === undefined ? "another run does this build" : "no pull request is waiting");
     if (record === undefined) exitWith(1, `the store at ${url} cannot be reached: nothing is published`);
     logLine(`${record.state}${record.message === "" ? "" : `: ${record.message}`}`);
     logLine(`${url}/results/${record.run}/`);
@@ -61,24 +57,6 @@ async function repeatForever(intervalMs: number, action: () => Promise<void>): P
     }
 }
 
-/** Reads the password and the authorities each time: new ones do not restart the store. */
-function connectToMetronome({ urls, caFile, login }: MetronomeAccess = { urls: [] }): Launcher {
-    const password = login && readFileSync(login.passwordFile, "utf8");
-    const ca = caFile && readFileSync(caFile, "utf8");
-    return launchByMetronome(new MetronomeClient({ urls, ca, username: login?.user, password }, METRONOME_PATIENCE));
-}
-
-function patrolRuns(store: Store, { jobs, everySec, ...metronome }: PatrolConfig): Promise<never> {
-    const findRecord = store.findLaunchedRun.bind(store);
-    const patrol = new Patrol(jobs, () => store.launcher ?? connectToMetronome(metronome), findRecord, logLine);
-    let lastError = "";
-    return repeatForever(everySec * 1000, async () => {
-        const error = await patrol.checkRuns(Date.now()).then(() => "", messageOf);
-        if (error !== "" && error !== lastError) logLine(error);
-        lastError = error;
-    });
-}
-
 async function watchChain({ watcher, ledger }: Store): Promise<never> {
     for (;;) {
         await watcher.watch();
@@ -86,13 +64,18 @@ async function watchChain({ watcher, ledger }: Store): Promise<never> {
     }
 }
 
-function startRuns(
-    queues: Store["checkers" | "followers"],
-    own: StoreLauncher | undefined,
-    metronome: MetronomeAccess | undefined,
-): Promise<unknown> {
-    const connect = (): Launcher => own?.forQueues ?? connectToMetronome(metronome);
-    return Promise.all(queues.map((queue) => repeatForever(QUEUES_INTERVAL_MS, () => queue.advance(connect))));
+function launchBuilds(store: Store, launcher: StoreLauncher, config: PatrolConfig | undefined): Promise<unknown> {
+    const patrol = config && new Patrol(config.jobs, launcher, store.findLaunchedRun.bind(store), logLine);
+    return Promise.all([
+        repeatForever(LAUNCHER_INTERVAL_MS, () => launcher.advance()),
+        patrol &&
+            repeatForever(config.everySec * 1000, () =>
+                patrol.checkRuns(Date.now()).catch((error: unknown) => logLine(messageOf(error))),
+            ),
+        ...[...store.checkers, ...store.followers].map((queue) =>
+            repeatForever(QUEUES_INTERVAL_MS, () => queue.advance(launcher.forQueues)),
+        ),
+    ]);
 }
 
 async function runStore(): Promise<void> {
@@ -112,16 +95,12 @@ async function runStore(): Promise<void> {
         process.exit(0);
     };
     process.on("SIGTERM", stopStore).on("SIGINT", stopStore);
-    const { launcher } = store;
     await Promise.all([
-        launcher && repeatForever(LAUNCHER_INTERVAL_MS, () => launcher.advance()),
+        store.launcher && launchBuilds(store, store.launcher, config.patrol),
         repeatForever(config.mirror.everySec * 1000, () => store.mirror.fetchDeclared(stop.signal)),
         repeatForever(TIDY_INTERVAL_MS, () => store.mirror.tidy(stop.signal)),
         repeatForever(PROCESS_INTERVAL_MS, () => store.processRuns()),
         watchChain(store),
-        config.patrol && patrolRuns(store, config.patrol),
-        config.checks && startRuns(store.checkers, launcher, config.checks.metronome),
-        config.follow && startRuns(store.followers, launcher, config.follow.metronome),
     ]);
 }
 

@@ -1,6 +1,6 @@
 /**
- * Replaces scheduled runs on lost hosts. A launcher considers such a run active for as long as the host is away, and does not start the
- * next ones.
+ * Replaces scheduled runs on lost hosts. The launcher considers such a run active for as long as the host is away, and does not start
+ * the next ones.
  */
 import { type ActiveRun, isUnreachable, type Launcher } from "./launcher/launcher";
 import type { RunRecord } from "./runs";
@@ -37,16 +37,16 @@ export class Patrol {
     /** @param findRecord the store's record of a run, by the launcher's id */
     public constructor(
         private readonly jobs: PatrolConfig["jobs"],
-        private readonly connect: () => Launcher,
+        private readonly launcher: Launcher,
         private readonly findRecord: (build: string, run: string) => Pick<RunRecord, "state"> | undefined,
         private readonly log: (line: string) => void,
     ) {}
 
-    /** @throws {Error} when Metronome does not answer */
+    /** @throws {Error} when a replacement cannot be started */
     public async checkRuns(nowMs: number): Promise<void> {
         const unreachableSince = new Map<string, number>();
         for (const job of this.jobs) {
-            const runs = (await this.connect().listRuns(job.job)).filter(isUnreachable);
+            const runs = (await this.launcher.listRuns(job.job)).filter(isUnreachable);
             for (const run of runs) {
                 const sinceMs = this.unreachableSince.get(run.id) ?? nowMs;
                 const isLeft = nowMs - sinceMs < PATIENCE_MS || !(await this.handleRun(job, run, nowMs));
@@ -65,11 +65,11 @@ export class Patrol {
         const firstMs = this.firstStartMs.get(id) ?? Date.parse(createdAt);
         const decision = decideOnRun(this.findRecord(build, id), firstMs, nowMs, startWithinSec);
         if (decision === "leave") return false;
-        await this.connect().stopRun(job, id);
+        await this.launcher.stopRun(job, id);
         this.firstStartMs.delete(id);
         this.log(`run ${id} of ${job} stopped: its host is lost`);
         if (decision === "replace") {
-            const replacement = await this.connect().startRun(job);
+            const replacement = await this.launcher.startRun(job);
             this.firstStartMs.set(replacement, firstMs);
             this.log(`run ${replacement} of ${job} started as a replacement`);
         }

@@ -137,12 +137,7 @@ export const buildSchema = z.strictObject({
 });
 
 /** Scheduled runs that are replaced if their host is lost. */
-const patrolSchema = z.strictObject({
-    /** Metronome's servers; none if the store launches the builds. */
-    urls: z.array(z.string()).default([]),
-    /** Certificates of the authorities for Metronome's servers, PEM. */
-    caFile: plainPathSchema.optional(),
-    login: z.strictObject({ user: z.string(), passwordFile: plainPathSchema }).optional(),
+const patrolSchema = z.object({
     jobs: z.array(z.strictObject({ job: z.string(), build: nameSchema, startWithinSec: z.int().min(1) })),
     everySec: z.number().min(0.1).default(10),
 });
@@ -185,10 +180,7 @@ const checkSchema = z.strictObject({
     builds: z.array(z.strictObject({ job: z.string(), build: nameSchema, context: z.string() })),
 });
 
-const metronomeSchema = patrolSchema.pick({ urls: true, caFile: true, login: true });
-
-const checksSchema = z.strictObject({
-    metronome: metronomeSchema.optional(),
+const checksSchema = z.object({
     /** The store's page, for links in statuses. */
     url: z.string(),
     repositories: z.array(checkSchema),
@@ -220,7 +212,10 @@ const chainSchema = z.strictObject({
     pinned: z.array(z.string()),
 });
 
-/** Settings that the store's app passes to the program. */
+/**
+ * Settings that the store's app passes to the program. `up` installs the program before it changes the app, so `patrol`, `checks` and
+ * `follow` ignore the fields of earlier versions.
+ */
 export const storeSchema = z.strictObject({
     dir: plainPathSchema,
     ...storeFields,
@@ -233,11 +228,11 @@ export const storeSchema = z.strictObject({
         credentialFile: plainPathSchema.optional(),
         automatic: z.boolean().default(true),
     }),
-    /** Set if the store launches the builds itself. */
+    /** Set if there are releases or checks. */
     launcher: z.strictObject({ settingsFile: plainPathSchema, tokenFile: plainPathSchema }).optional(),
     patrol: patrolSchema.optional(),
     checks: checksSchema.optional(),
-    follow: z.strictObject({ metronome: metronomeSchema.optional(), builds: z.array(followSchema) }).optional(),
+    follow: z.object({ builds: z.array(followSchema) }).optional(),
     /** By build. */
     chains: z.record(z.string(), chainSchema).optional(),
     /** Has the release manager's token. */
@@ -254,7 +249,6 @@ export type ChainConfig = z.output<typeof chainSchema>;
 export type FollowConfig = z.output<typeof followSchema>;
 export type CheckConfig = z.output<typeof checkSchema>;
 export type ChecksConfig = z.output<typeof checksSchema>;
-export type MetronomeAccess = z.output<typeof metronomeSchema>;
 export type PatrolConfig = z.output<typeof patrolSchema>;
 export type Build = z.output<typeof buildSchema>;
 /** Settings as they may be written: defaults may be omitted. */

@@ -51,7 +51,7 @@ export interface StoreStatus {
     /** Of open pull requests. */
     readonly checks: readonly Check[];
     readonly tokens: readonly TokenStatus[];
-    /** Set if the store launches the builds itself. */
+    /** Set if there are releases or checks. */
     readonly launcher?: LauncherStatus | undefined;
     readonly freeMiB: number;
     readonly troubles: readonly string[];
@@ -84,7 +84,7 @@ export class Store {
     public readonly followers: readonly TagFollower[];
     public readonly mirror: SourceMirror;
     public readonly checkers: readonly Checker[];
-    /** Undefined if Metronome launches the builds. */
+    /** Undefined if there are neither releases nor checks. */
     public readonly launcher: StoreLauncher | undefined;
     private readonly runs = new Map<string, RunRecord>();
     private readonly startMs: number;

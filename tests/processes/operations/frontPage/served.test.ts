@@ -115,7 +115,7 @@ withBrowser("an open page says which servers are gone, and keeps their last data
     await until(
         async () =>
             (await select(page, ".verdict li", "innerText")).filter((line) => line.includes("cannot be read"))
-                .length === 7,
+                .length === 8,
     );
     await checkLooks(page, "front-gone");
     const text = await page.evaluate<string>("document.body.innerText");

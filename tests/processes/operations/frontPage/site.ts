@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { type Answer, type RequestHandler, startHttpServer } from "../../../../programs/service/httpServer";
 import type { Delivery } from "../../../../workloads/builds/program/delivery/delivery";
 import { answerDelivery } from "../../../../workloads/builds/program/delivery/serve";
+import type { LauncherStatus } from "../../../../workloads/builds/program/launcher/storeLauncher";
 import { startPageServer } from "../../../../workloads/builds/program/serve";
 import { formatCampaignPage } from "../../../../workloads/campaigns/program/page";
 import { formatWorkQueuePage } from "../../../../workloads/workQueue/program/report";
@@ -90,6 +91,8 @@ export async function startSources(dir: string): Promise<Record<string, Server>>
     store.ledger.deliveries = new Map(
         items.map((item) => [item.run, [{ ...item, delivery: "public", url: urlOf(delivery) }]]),
     );
+    const launches: LauncherStatus = { leads: true, runs: [], mishaps: [], schedules: [], troubles: [] };
+    Object.assign(store, { launcher: { status: () => launches } });
     const shares = [{ role: "montecarlo", project: "validation-physics", cpus: 8, lostCoreSec: 0 }];
     const apps = [{ id: "/builds/store", instances: 1, tasksRunning: 1, tasks: [{ state: "TASK_RUNNING" }] }];
     return {

@@ -1,4 +1,4 @@
-/** From a tag to a verdict, with the real store, aliBuild, delivery, campaigns and Work Queue. Only Metronome is played by the test. */
+/** From a tag to a verdict, with the real store, aliBuild, delivery, campaigns and Work Queue. Only the launcher is played by the test. */
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -31,7 +31,6 @@ async function startChain(bed: CampaignBed) {
         deliveries: { web: `http://127.0.0.1:${port}/` },
         chains: { [BUILD]: { validations: { test: bed.url }, waitFor: ["test"], pinned: [] } },
         follow: {
-            metronome: { urls: ["unused"] },
             builds: [{ job: "job", build: BUILD, source: "reco", tags: "v*", everySec: 1 }],
         },
     });
@@ -48,7 +47,7 @@ async function startChain(bed: CampaignBed) {
     const delivery = new Delivery({ config, signal: stop.signal, log: () => undefined });
     const server = await startHttpServer({ port }, (request) => answerDelivery(request, config.dir, delivery));
     const build = () => farm.build(["Reco"], { qa: undefined, follow: { source: "reco", hasSchedule: false } });
-    const metronome = {
+    const launcher = {
         listRuns: () => Promise.resolve([]),
         stopRun: jest.fn(),
         startRun: async () => (await build()).run,
@@ -62,7 +61,7 @@ async function startChain(bed: CampaignBed) {
         const [follower] = farm.store.followers;
         for (; !stop.signal.aborted; await sleep(300)) {
             const hasNewTag = lastTag !== "" && find(lastTag) === undefined;
-            if (hasNewTag || follower?.queue.length !== 0) await follower?.advance(() => metronome);
+            if (hasNewTag || follower?.queue.length !== 0) await follower?.advance(launcher);
             await delivery.deliverAll();
             await farm.store.watcher.watch();
         }

@@ -1,5 +1,6 @@
 /** The program itself as store and as builder, with the real aliBuild, git and rsync. Only Mesos and the validation are played. */
 import { type ChildProcess, spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -19,6 +20,7 @@ import { Cluster } from "../../../unit/workloads/builds/cluster";
 import { ARCHITECTURE, Upstream } from "../../../unit/workloads/builds/farm";
 
 const [JOB, BUILD] = ["builds.tagged.here", "tagged.here"];
+const DAILY = "builds.daily.here";
 const PATIENCE_MS = 120_000;
 
 const dir = mkdtempSync(join(tmpdir(), "killed-store-"));
@@ -110,9 +112,14 @@ beforeAll(async () => {
         mirror: { url: `git://127.0.0.1:${ports.git}`, sources, dir: join(dir, "copies") },
     } satisfies BuildText;
     const job = { command: commandFor("build"), user: "b", cpus: 1, memMiB: 1, diskMiB: 1, startWithinSec: 600, build };
+    const daily = { ...job, build: { ...build, name: "daily.here", follow: undefined, tags: { reco: "v1" } } };
     const launcher: LauncherText = {
         ...{ name: "builds", principal: "builds", role: "builds", user: "b", address: `127.0.0.1:${ports.page}` },
-        ...{ masters: [cluster.master.address], secretFile: write("secret", "secret"), jobs: { [JOB]: job } },
+        ...{
+            masters: [cluster.master.address],
+            secretFile: write("secret", "secret"),
+            jobs: { [JOB]: job, [DAILY]: daily },
+        },
     };
     storeSettings = {
         ...{ dir: join(dir, "store"), ports, user: "builder", freeMiB: 0, mirror: { everySec: 600, sources } },
@@ -174,11 +181,31 @@ test("a tag becomes a validated release and is built once, although the store is
     expect(cluster.launched).toHaveLength(2);
 }, 400_000);
 
-test("a run that Metronome starts while it is being removed does not build the last tag again", async () => {
-    const command = cluster.launched[0]?.command;
-    const build = command?.environment?.variables.find(({ name }) => name === "MESOS_BUILD")?.value;
-    const task = startProcess(commandFor("build"), { MESOS_BUILD: build, MESOS_TASK_ID: "builds_tagged_here_1.a" });
-    expect(await once(task, "close")).toEqual([0, null]);
-    expect(output).toContain("no tag is waiting");
-    expect((await readStatus()).releases).toHaveLength(1);
+describe("during an upgrade, a run that Metronome has launched", () => {
+    async function runForeign(job: string): Promise<number> {
+        const { jobs } = JSON.parse(readFileSync(join(dir, "launcher.json"), "utf8")) as LauncherText;
+        const before = (await readStatus()).runs?.length ?? NaN;
+        const task = startProcess(commandFor("build"), {
+            MESOS_BUILD: JSON.stringify(jobs[job]?.build),
+            MESOS_TASK_ID: `${job.replaceAll(".", "_")}_20270101010000aB3xY.${randomUUID()}`,
+        });
+        expect(await once(task, "close")).toEqual([0, null]);
+        return ((await readStatus()).runs?.length ?? NaN) - before;
+    }
+
+    test("does not build a tag again that the store has built", async () => {
+        expect(await runForeign(JOB)).toBe(0);
+        expect(output).toContain("another run does this build");
+    });
+
+    test("is built until the store starts the job itself, and not after that", async () => {
+        writeFileSync(join(dir, "go"), "");
+        expect(await runForeign(DAILY)).toBe(1);
+        await openStore({ page, token: "token" }).startRun(DAILY);
+        await runForeign(DAILY);
+        await waitFor(({ launcher }) => launcher?.runs.length === 0);
+        expect(await runForeign(DAILY)).toBe(0);
+        const runs = (await readStatus()).runs?.filter(({ build }) => build === "daily.here");
+        expect(runs?.map(({ state }) => state)).toEqual(["published", "published"]);
+    }, 400_000);
 });

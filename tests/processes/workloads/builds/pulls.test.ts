@@ -10,7 +10,7 @@ import { type Farm, recipeOf, startFarm, Upstream } from "../../../unit/workload
 jest.setTimeout(180_000);
 const upstream = new Upstream();
 const forge = new PullForge();
-const metronome = {
+const launcher = {
     listRuns: () => Promise.resolve([]),
     startRun: () => Promise.resolve(""),
     stopRun: () => Promise.resolve(),
@@ -40,11 +40,7 @@ beforeEach(async () => {
         tokenFile: join(upstream.dir, "token"),
         builds,
     } as const;
-    farm = await startFarm(
-        upstream,
-        { lib: `${upstream.url}/Lib` },
-        { metronome: { urls: [api] }, url: "http://store", repositories: [check] },
-    );
+    farm = await startFarm(upstream, { lib: `${upstream.url}/Lib` }, { url: "http://store", repositories: [check] });
 });
 afterEach(() => farm.stop());
 afterAll(() => {
@@ -59,7 +55,7 @@ async function check(repository: string, files: Record<string, string>, pkg = "L
     upstream.git(repository, "update-ref", "refs/merge-requests/7/head", commit);
     upstream.git(repository, "checkout", "main");
     forge.pulls = [{ number: 7, commit, author: "member" }];
-    const advance = () => farm.store.checkers[0]?.advance(() => metronome);
+    const advance = () => farm.store.checkers[0]?.advance(launcher);
     await advance();
     const settings = { name: "PR.lib.here", checkedSource: repository.toLowerCase() };
     const run = (await checkNextPull(farm.optionsOf([pkg], settings, "checker"))) as RunRecord;

@@ -1,33 +1,28 @@
-/** `build-now` with the lab's Metronome and a real store. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+/** `build` with a real store and its launcher, on a fake master. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { BuildError, openMetronome } from "../../../../cli/build/launchers";
+import { BuildError, openStore } from "../../../../cli/build/launchers";
 import { runBuild as runWith, type RunOptions } from "../../../../cli/build/runBuild";
 import { findRecord, formatResult } from "../../../../cli/build/runState";
 import { type BuildOptions, selectBuild, type SelectedBuild } from "../../../../cli/build/selectBuild";
-import { MetronomeClient } from "../../../../clients/metronome/client";
-import { normalizeJob } from "../../../../clients/metronome/definitions";
+import { findOwner } from "../../../../clients/mesos/taskOwner";
 import { UsageError } from "../../../../common/errors";
-import type { Metronome, Run } from "../../../../lab/metronome/metronome";
 import { sha256Of } from "../../../../programs/service/files";
 import { planSite } from "../../../../site";
-import { parseStack } from "../../../../site/load";
-import { buildDefinitions } from "../../../../workloads/builds/plan/definitions";
 import { tarballPath } from "../../../../workloads/builds/program/publish";
 import type { RunRecord, RunResult } from "../../../../workloads/builds/program/runs";
 import { startPageServer } from "../../../../workloads/builds/program/serve";
-import { buildSchema, storeSchema } from "../../../../workloads/builds/program/settings";
+import { storeSchema } from "../../../../workloads/builds/program/settings";
 import { Store } from "../../../../workloads/builds/program/store";
 import { DeadServer, stopServer } from "../../../fakes/httpFake";
-import { FakeMetronome } from "../../../fakes/metronome";
+import { until } from "../../../support/until";
+import { Cluster } from "../../workloads/builds/cluster";
+import { buildSite, launcherSettingsOf } from "../../workloads/builds/launcherSite";
 
-const planned = planSite(
-    parseStack(readFileSync(join(__dirname, "../../../../tests/sites/Pulumi.builds.yaml"), "utf8"), "/home/admin")
-        .config,
-);
+const planned = planSite(buildSite());
 if ("issues" in planned) throw new Error("the example has errors");
 const { site, plan } = planned;
 const select = (name: string, options: BuildOptions = {}): SelectedBuild => selectBuild(site, plan, name, options);
@@ -37,23 +32,20 @@ describe("selecting a build", () => {
         expect(select("daily.el9")).toEqual({ jobId: "builds.daily.el9", buildName: "daily.el9" });
     });
 
-    test("with options, a temporary job without a schedule runs, under another name", () => {
-        const { jobId, buildName, temporaryJob } = select("daily.el9-arm", {
+    test("with options, a variant of the job runs, under another name", () => {
+        const { jobId, buildName, variant } = select("daily.el9-arm", {
             ref: "v2.1",
             packages: ["ROOT"],
             tags: { O2Physics: "v1.2" },
             environment: { DEBUG: "1" },
         });
-        expect([jobId, buildName, temporaryJob?.["id"]]).toEqual([
+        expect([jobId, buildName, variant?.of]).toEqual([
             "builds.daily.now.el9-arm",
             "daily.now.el9-arm",
-            "builds.daily.now.el9-arm",
+            "builds.daily.el9-arm",
         ]);
-        expect(temporaryJob).not.toHaveProperty("schedules");
-        const { env } = temporaryJob?.["run"] as { env: { MESOS_BUILD: string } };
-        expect(buildSchema.parse(JSON.parse(env.MESOS_BUILD))).toMatchObject({
+        expect(variant?.changes).toMatchObject({
             name: "daily.now.el9-arm",
-            architecture: "slc9_aarch64",
             recipes: { source: "alidist", ref: "v2.1" },
             packages: ["ROOT"],
             tags: { O2Physics: "v1.2" },
@@ -62,9 +54,10 @@ describe("selecting a build", () => {
     });
 
     test("an option that is not given leaves the declared value", () => {
-        const { temporaryJob } = select("daily.el9", { packages: ["ROOT"] });
-        const { env } = temporaryJob?.["run"] as { env: { MESOS_BUILD: string } };
-        expect(JSON.parse(env.MESOS_BUILD)).toMatchObject({ recipes: { ref: "master" }, defaults: "o2" });
+        expect(select("daily.el9", { packages: ["ROOT"] }).variant?.changes).toMatchObject({
+            recipes: { ref: "master" },
+            defaults: "o2",
+        });
     });
 
     test.each<[string, BuildOptions, RegExp]>([
@@ -80,48 +73,54 @@ describe("selecting a build", () => {
     });
 });
 
-/** How a builder treats its run. */
-type Builder = (run: Run, task: string) => void;
+const JOB = "builds.daily.el9";
+const settings = launcherSettingsOf(buildSite());
 
 let dir: string;
-let fake: FakeMetronome;
-let metronome: Metronome;
-let builders: Builder[];
+let cluster: Cluster;
+let store: Store;
+/** How each of the next builders treats its task. */
+let builders: ((task: string) => void)[];
 let page: Server;
 let ticking: NodeJS.Timeout;
-let options: Omit<RunOptions, "build" | "launcher"> & { metronome: MetronomeClient };
+let options: Omit<RunOptions, "build" | "launcher">;
 let lines: string[];
 
 beforeEach(async () => {
     dir = mkdtempSync(join(tmpdir(), "build-now-"));
     [builders, lines] = [[], []];
-    fake = new FakeMetronome();
-    ({ metronome } = fake);
-    // Each run goes to the next builder.
-    metronome.start({
-        killTask: () => undefined,
-        setDemand: () =>
-            metronome.listWaiting().forEach((run) => {
-                const task = metronome.taskName(run);
-                const launched: Run = { ...run, status: "ACTIVE", task, taskStatus: "TASK_RUNNING" };
-                metronome.setRun(launched);
-                builders.shift()?.(launched, task);
-            }),
-    });
-    for (const { kind, definition } of buildDefinitions(site, plan))
-        if (kind === "job") metronome.createJob(normalizeJob(definition), []);
-    const store = new Store({
+    cluster = await Cluster.start();
+    cluster.onLaunch = ({ task_id: { value: task } }) => {
+        cluster.update(task, "TASK_RUNNING");
+        builders.shift()?.(task);
+    };
+    const write = (name: string, text: string): string => {
+        writeFileSync(join(dir, name), text, { mode: 0o600 });
+        return join(dir, name);
+    };
+    const local = { masters: [cluster.master.address], secretFile: write("secret", "secret"), tls: undefined };
+    store = new Store({
         config: storeSchema.parse({
             ...{ dir, ports: { rsync: 1, git: 2, page: 3 }, user: "b", secretsFile: "/s", freeMiB: 1 },
             mirror: { everySec: 600, sources: {} },
+            launcher: {
+                settingsFile: write(
+                    "launcher.json",
+                    JSON.stringify({
+                        ...settings,
+                        ...local,
+                        jobs: { [JOB]: { ...settings.jobs[JOB], schedule: undefined } },
+                    }),
+                ),
+                tokenFile: write("token", "token"),
+            },
         }),
         version: "test",
         log: () => undefined,
     });
     page = await startPageServer(0, store);
-    ticking = setInterval(() => void store.processRuns(), 20);
+    ticking = setInterval(() => void Promise.all([store.processRuns(), store.launcher?.advance()]), 20);
     options = {
-        metronome: new MetronomeClient({ urls: [await fake.start()] }),
         page: `http://127.0.0.1:${(page.address() as AddressInfo).port}/`,
         log: (line) => lines.push(line),
         pollMs: 20,
@@ -129,18 +128,26 @@ beforeEach(async () => {
 });
 afterEach(async () => {
     clearInterval(ticking);
-    await fake.stop();
+    await store.launcher?.stop();
+    await cluster.stop();
     await stopServer(page);
     rmSync(dir, { recursive: true });
 });
 
 const runBuild = (given: typeof options & Pick<RunOptions, "build">) =>
-    runWith({ ...given, launcher: openMetronome(given.metronome, given.build) });
+    runWith({ ...given, launcher: openStore({ page: given.page, token: "token" }, given.build.variant) });
+const countRuns = (): number | undefined => store.status().launcher?.runs.length;
 
-const stateOfRun = ({ job }: Run, task: string, name: string): object => ({
-    ...{ build: job.replace(/^builds\./, ""), run: name, architecture: "slc9_x86-64", host: "build01", task },
-    ...{ stage: "building", startedAt: Date.now() },
+const stateOfRun = (task: string, name: string): object => ({
+    build: findOwner(task, "", false).name.replace(/^builds\./, ""),
+    ...{ run: name, architecture: "slc9_x86-64", host: "build01", task, stage: "building", startedAt: Date.now() },
 });
+
+/** A kill does not reach it. */
+function loseHost(task: string): void {
+    cluster.onKill = () => undefined;
+    cluster.update(task, "TASK_UNREACHABLE");
+}
 
 function upload(name: string, file: string, value: object): void {
     mkdirSync(join(dir, "incoming", name, file, ".."), { recursive: true });
@@ -149,9 +156,9 @@ function upload(name: string, file: string, value: object): void {
 
 /** A builder that reports the run to the store, and its result 150 ms later. */
 const completes =
-    (name: string, result: Partial<RunResult>): Builder =>
-    (run, task) => {
-        upload(name, "state.json", stateOfRun(run, task, name));
+    (name: string, result: Partial<RunResult>) =>
+    (task: string): void => {
+        upload(name, "state.json", stateOfRun(task, name));
         setTimeout(() => {
             const o2 = {
                 name: "O2",
@@ -164,11 +171,11 @@ const completes =
             upload(name, `tars/${tarballPath(o2, "slc9_x86-64")}`, {});
             const packages = result.outcome === undefined ? [o2] : [];
             upload(name, "result.json", {
-                ...stateOfRun(run, task, name),
+                ...stateOfRun(task, name),
                 ...{ outcome: "built", message: "", endedAt: Date.now(), recipes: "abc", packages, lists: {} },
                 ...result,
             });
-            metronome.onTaskEnd({ ...run, task, taskStatus: "TASK_FINISHED" }, result.outcome === undefined);
+            cluster.update(task, result.outcome === undefined ? "TASK_FINISHED" : "TASK_FAILED");
         }, 150);
     };
 
@@ -180,51 +187,38 @@ test("a run is started and followed to its end", async () => {
     expect(lines).toContain("building on build01");
 });
 
-test("the temporary job replaces one that was left behind, and is deleted at the end", async () => {
+test("a candidate is followed under its own name", async () => {
     const build = select("daily.el9", { ref: "v2" });
-    metronome.createJob(normalizeJob({ ...build.temporaryJob, description: "an old one" }), []);
     builders = [completes("one", { outcome: "failed", message: "O2 v2 has failed" })];
     const record = await runBuild({ ...options, build });
     expect(record).toMatchObject({ state: "failed", message: "O2 v2 has failed", build: "daily.now.el9" });
-    expect(metronome.jobs.has(build.jobId)).toBe(false);
-});
-
-test("a running temporary job refuses a second run", async () => {
-    const build = select("daily.el9", { ref: "v2" });
-    metronome.createJob(normalizeJob(build.temporaryJob), []);
-    metronome.startRun(build.jobId);
-    await expect(runBuild({ ...options, build })).rejects.toThrow(/already running with changed options/);
 });
 
 test("a run on an unreachable host is started again", async () => {
-    builders = [
-        (run, task) => metronome.setRun({ ...run, task, taskStatus: "TASK_UNREACHABLE" }),
-        completes("two", {}),
-    ];
+    builders = [loseHost, completes("two", {})];
     const record = await runBuild({ ...options, build: select("daily.el9") });
     expect(record).toMatchObject({ state: "published", run: "two" });
     expect(lines.join("\n")).toMatch(/is unreachable: starting another run/);
-    expect(metronome.runsOf("builds.daily.el9")).toEqual([]);
+    await until(() => countRuns() === 0);
 });
 
 test("after three unreachable hosts, no run is left", async () => {
-    const lost: Builder = (run, task) => metronome.setRun({ ...run, task, taskStatus: "TASK_UNREACHABLE" });
-    builders = [lost, lost, lost];
+    builders = [loseHost, loseHost, loseHost];
     await expect(runBuild({ ...options, build: select("daily.el9") })).rejects.toThrow(BuildError);
-    expect(metronome.runsOf("builds.daily.el9")).toEqual([]);
+    await until(() => countRuns() === 0);
 });
 
 test("a run that is stopped returns the store's record", async () => {
     const stop = new AbortController();
     builders = [
-        (run, task) => {
-            completes("one", { outcome: "cancelled", message: "the build was cancelled" })(run, task);
+        (task) => {
+            completes("one", { outcome: "cancelled", message: "the build was cancelled" })(task);
             stop.abort();
         },
     ];
     const record = await runBuild({ ...options, build: select("daily.el9"), signal: stop.signal });
     expect(record).toMatchObject({ state: "cancelled" });
-    expect(metronome.runsOf("builds.daily.el9")).toEqual([]);
+    await until(() => countRuns() === 0);
 });
 
 test("nothing starts without the store or the job", async () => {
@@ -233,15 +227,14 @@ test("nothing starts without the store or the job", async () => {
     const page = `${await dead.start()}/`;
     await expect(runBuild({ ...options, page, build })).rejects.toThrow(/nothing was started/);
     await dead.stop();
-    metronome.removeJob(build.jobId);
-    await expect(runBuild({ ...options, build })).rejects.toThrow(
-        "job builds.daily.el9 does not exist: pulumi-mesos up creates it",
+    await expect(runBuild({ ...options, build: select("o2-tag") })).rejects.toThrow(
+        /^the store does not have the job builds\.o2-tag\.el9\n {2}fix: run .* up/,
     );
 });
 
 test("without waiting, it returns after the start", async () => {
     expect(await runBuild({ ...options, build: select("daily.el9"), wait: false })).toBeUndefined();
-    expect(metronome.runsOf("builds.daily.el9")).toHaveLength(1);
+    expect(countRuns()).toBe(1);
 });
 
 describe("the record of a run", () => {

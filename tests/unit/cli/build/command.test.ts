@@ -1,4 +1,4 @@
-/** The whole command on a site without Metronome. Only the stack's state is left out. */
+/** The whole command. Only the stack's state is left out. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,7 +6,7 @@ import { stringify } from "yaml";
 import type { SitePlan } from "../../../../site";
 import { SiteStack } from "../../../../stack/siteStack";
 import { AnsweringServer } from "../../../fakes/answers";
-import { siteWithoutMetronome } from "../../workloads/builds/launcherSite";
+import { buildSite } from "../../workloads/builds/launcherSite";
 import { pulumiMesos } from "../runCommandLine";
 
 // A stack file may not give a host a loopback address, so the plan gets it here.
@@ -32,7 +32,7 @@ const readSecret = jest.spyOn(SiteStack.prototype, "readSecret").mockResolvedVal
 const build = (...args: string[]) => pulumiMesos("build", ...args, "-s", "test", "-C", folder);
 
 beforeAll(async () => {
-    const site = siteWithoutMetronome({
+    const site = buildSite({
         "hosts store1 address": "store1.invalid",
         "workloads builds store statusPort": Number(new URL(await store.start()).port),
         "pools services resources ports": ["20000-20010"],

@@ -9,7 +9,7 @@ import type { SitePlan } from "../../../../site";
 import { SiteStack } from "../../../../stack/siteStack";
 import { startPageServer } from "../../../../workloads/builds/program/serve";
 import { makeRun, openHistory } from "../../../support/releaseHistory";
-import { siteWithoutMetronome } from "../../workloads/builds/launcherSite";
+import { buildSite } from "../../workloads/builds/launcherSite";
 import { pulumiMesos } from "../runCommandLine";
 
 // A stack file may not give a host a loopback address, so the plan gets it here.
@@ -28,7 +28,7 @@ beforeAll(async () => {
     jest.spyOn(SiteStack.prototype, "readSecret").mockResolvedValue("token");
     writeFileSync(join(folder, "token"), "token");
     server = await startPageServer(0, openHistory(folder, runs));
-    const site = siteWithoutMetronome({
+    const site = buildSite({
         "hosts store1 address": "store1.invalid",
         "workloads builds store statusPort": (server.address() as AddressInfo).port,
         "pools services resources ports": ["20000-20010"],

@@ -13,7 +13,7 @@ import { planSite } from "../../../../site";
 import { loadStack } from "../../../../site/load";
 import type { SiteConfig } from "../../../../site/schema";
 import type { ReportedWork } from "../../../../site/workloads/work";
-import { listNeeds, workloads } from "../../../../site/workloads/workload";
+import { workloads } from "../../../../site/workloads/workload";
 import "../../../../workloads";
 import { reportBuilds } from "../../../../workloads/builds/status";
 import { bigSite } from "../status/samples";
@@ -148,7 +148,6 @@ describe("the work of the examples", () => {
         const withState = (state: string): unknown =>
             check?.describe({ checks: [{ build: "PR.o2.el9", state }] }).state;
         expect(["failed", "running", "error"].map(withState)).toEqual(["ok", "busy", "failing"]);
-        expect(listNeeds(checking, "verdictJobs")).toEqual(["checks.o2.el9"]);
     });
 });
 

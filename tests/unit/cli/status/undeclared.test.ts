@@ -88,15 +88,10 @@ test("it is listed in JSON, table and page, and is not a problem", async () => {
     expect(renderPage(status)).toContain("<li>job weekly (on an existing Metronome)</li>");
 });
 
-test("the store and the jobs of builds are the site's own, also those of a single run", async () => {
+test("the build store is the site's own, but a build that is left in Metronome is not", async () => {
     const servers = connect(join(PROJECT_DIR, "tests/sites/Pulumi.builds.yaml"), PROJECT_DIR);
-    const { items: [store] = [], jobs: [job] = [] } = servers.access.work?.workloads["builds"] ?? {};
-    const name = job?.name ?? "";
-    server.answers = {
-        "/v2/apps": { apps: [{ id: store?.id }] },
-        "/v1/jobs": withIds(name, name.replace(/\.[^.]+$/, ".now$&"), "builds.removed.el9"),
-    };
-    expect(await readUndeclared(servers)).toMatchObject({ apps: [], jobs: ["builds.removed.el9"], shared: [] });
+    server.answers = { "/v2/apps": { apps: [{ id: "/builds/store" }] }, "/v1/jobs": withIds("builds.daily.now.el9") };
+    expect(await readUndeclared(servers)).toMatchObject({ apps: [], jobs: ["builds.daily.now.el9"], shared: [] });
 });
 
 test("a server that cannot be read is named, and the other one is still checked", async () => {

@@ -1,4 +1,4 @@
-/** A build that waits in the store's own launcher, as `why`, `status` and the autoscaler see it. */
+/** A build that waits in the store's launcher, as `why`, `run` and the autoscaler see it. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -97,6 +97,11 @@ test.each(["build/daily.el9", JOB])("`why %s` names what the run lacks", async (
   fix: end other work there or add an agent to pool batch
 `,
     });
+});
+
+test.each([[[]], [["--cancel"]]])("`run` with %j names the command for a build", async (options) => {
+    const { status, stderr } = await pulumiMesos("run", JOB, ...options, "-s", "test", "-C", folder);
+    expect([status, stderr]).toEqual([2, expect.stringContaining("fix: `pulumi-mesos build daily.el9` starts it")]);
 });
 
 test("the autoscaler and the roles' shares count the run", async () => {

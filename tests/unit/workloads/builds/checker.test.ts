@@ -21,11 +21,11 @@ let now: number;
 let starts: number;
 let forge: PullForge;
 let checker: Checker;
-/** Metronome's runs have the same names as the store's. */
+/** The launcher's runs have the same names as the store's. */
 let active: { id: string; tasks?: { status: string }[] }[];
 let records: Map<string, RunRecord>;
 
-const metronome = {
+const launcher = {
     listRuns: () => Promise.resolve(active.map((run) => ({ ...run, createdAt: "" }))),
     startRun() {
         active.push({ id: `r${++starts}` });
@@ -63,12 +63,12 @@ afterEach(() => {
 
 async function advance(seconds = 60): Promise<string[]> {
     now += seconds * 1000;
-    await checker.advance(() => metronome);
+    await checker.advance(launcher);
     return active.map(({ id }) => id);
 }
 
 function begin(run: string): number | undefined {
-    records.set(run, { run, state: "running" } as RunRecord);
+    records.set(run, { run, task: run, state: "running" } as RunRecord);
     return checker.claim(BUILD, run)?.number;
 }
 
@@ -92,6 +92,16 @@ test("pull requests are checked in turn, and each result is posted once, also ac
         description: "app pr2 has failed",
         target_url: "http://store/results/r2/",
     });
+});
+
+test("a running check that another launcher has started gets no second run, and counts towards `parallel`", async () => {
+    forge.pulls = [pullOf(1)];
+    await advance();
+    active = [];
+    begin("foreign");
+    expect(await advance()).toEqual([]);
+    forge.pulls = [pullOf(1), pullOf(2), pullOf(3)];
+    expect(await advance()).toEqual(["r2"]);
 });
 
 test("a push stops the check of the previous commit", async () => {

@@ -22,11 +22,11 @@ import { Store } from "../../../../workloads/builds/program/store";
 import { stopServer } from "../../../fakes/httpFake";
 import { until } from "../../../support/until";
 import { Cluster } from "./cluster";
-import { launcherSettingsOf, siteWithoutMetronome } from "./launcherSite";
+import { launcherSettingsOf, buildSite } from "./launcherSite";
 
 const JOB = "builds.o2-tag.el9";
-const settings = launcherSettingsOf(siteWithoutMetronome());
-const planned = planSite(siteWithoutMetronome());
+const settings = launcherSettingsOf(buildSite());
+const planned = planSite(buildSite());
 if ("issues" in planned) throw new Error("the site has errors");
 const { site, plan } = planned;
 
@@ -75,6 +75,19 @@ describe("a schedule at 01:00 in Zurich", () => {
         const { list, runs } = advanceAt("2027-01-05T00:00Z", launcher === "Metronome");
         expect(runs).not.toContain("2027-01-05T00:00");
         expect(list.mishaps).toMatchObject([{ text: "was skipped: the run before it had not ended" }]);
+    });
+
+    test("takes a job over from Metronome when it is first due, and for good", () => {
+        const { list } = advanceAt("2027-01-04T12:00Z");
+        const hasTakenOverAt = (time: string): boolean => list.hasTakenOver(DAILY, Date.parse(time));
+        expect(["2027-01-04T23:59:59Z", "2027-01-05T00:00Z"].map(hasTakenOverAt)).toEqual([false, true]);
+        advanceAt("2027-01-05T00:00Z");
+        const later = advanceAt("2027-01-05T03:00Z");
+        expect([later.runs, later.list.hasTakenOver(DAILY, 0), later.list.hasTakenOver(JOB, 0)]).toEqual([
+            [],
+            true,
+            false,
+        ]);
     });
 
     test("gives up a run that finds no builder in time", () => {
@@ -147,7 +160,7 @@ describe("with Mesos", () => {
     }
 
     test("a candidate becomes a task of its size and user, which `logs` and drains take for a job", async () => {
-        const { jobId, variant, temporaryJob } = selectBuild(site, plan, "o2-tag", { tags: { O2: "v2" } });
+        const { jobId, variant } = selectBuild(site, plan, "o2-tag", { tags: { O2: "v2" } });
         const run = await openStore({ page, token: "token" }, variant).startRun(jobId);
         await until(() => cluster.launched.length > 0);
         const [task] = cluster.launched as [TaskInfo];
@@ -163,9 +176,10 @@ describe("with Mesos", () => {
         expect(task.resources.map(({ name, scalar }) => `${name} ${scalar?.value}`)).toEqual([
             ...["cpus 20", "mem 40000", "disk 200000"],
         ]);
-        const { env } = temporaryJob?.["run"] as { env: { MESOS_BUILD: string } };
-        const parse = (text: string) => buildSchema.parse(JSON.parse(text));
-        expect(parse(variableOf(task, "MESOS_BUILD"))).toEqual(parse(env.MESOS_BUILD));
+        expect(buildSchema.parse(JSON.parse(variableOf(task, "MESOS_BUILD")))).toEqual({
+            ...buildSchema.parse(settings.jobs[JOB]?.build),
+            ...{ name: "o2-tag.now.el9", tags: { O2: "v2" } },
+        });
         expect(variableOf(task, "MESOS_TASK_ID")).toBe(task.task_id.value);
         expect(task.labels).toEqual({ labels: [{ key: "pulumi-mesos-scheduler-host", value: "store1" }] });
     });

@@ -1,11 +1,13 @@
-/** `workloads.builds` on a site without Metronome. */
-import { demandOfJob } from "../../../../clients/marathon/definitions";
+/** `workloads.builds` as a framework of Mesos, and its move from Metronome. */
+import type { RecordedResource } from "../../../../clients/pulumiState";
 import { planSite, planSiteWork, type WorkPlan } from "../../../../site";
+import { listAllWork } from "../../../../site/plan/work";
 import { listServices } from "../../../../site/plan/services";
-import { demandOfBuild, type Job, launcherSchema } from "../../../../workloads/builds/program/launcher/settings";
+import { listRecordedSites } from "../../../../stack/recordedSite";
+import { launcherSchema } from "../../../../workloads/builds/program/launcher/settings";
 import { storeSchema } from "../../../../workloads/builds/program/settings";
-import { changed, faultsOf, planOf, textOf, type Tree, warningsOf } from "../../site/sites";
-import { launcherSettingsOf, siteWithMetronome, siteWithoutMetronome, storeFilesOf } from "./launcherSite";
+import { faultsOf, planOf, textOf, type Tree, warningsOf } from "../../site/sites";
+import { launcherSettingsOf, buildSite, storeFilesOf } from "./launcherSite";
 
 const BUILDS = "workloads builds";
 const CHECK = {
@@ -28,34 +30,23 @@ function storeSettingsOf(site: Tree) {
     return storeSchema.parse(JSON.parse(env.MESOS_BUILDS_STORE));
 }
 
-const rightsOf = (site: Tree, principal: string): string[] =>
-    textOf(planOf(site).masters.members, "/etc/mesos/acls.json")
+const rightsOf = (site: Tree, principal: string, plan = planOf(site)): string[] =>
+    textOf(plan.masters.members, "/etc/mesos/acls.json")
         .split("\n")
         .filter((line) => line.includes(`"principals":{"values":["${principal}"]}`))
         .map((line) => line.replace(/^.*?\]\},|\},?$/g, ""));
 
-test("the store gets every job that Metronome would get, with the same settings", () => {
-    const { jobs } = launcherSchema.parse(launcherSettingsOf(siteWithoutMetronome(CHECK)));
-    const expected = workOf(changed(CHECK, siteWithMetronome())).workloads["builds"]?.jobs ?? [];
-    expect(Object.keys(jobs).sort()).toEqual(expected.map(({ name }) => name).sort());
-    expect(expected).toHaveLength(4);
-    for (const { name, definition, schedule } of expected) {
-        const job = jobs[name] as Job;
-        expect(definition["run"]).toMatchObject({
-            cmd: job.command,
-            user: job.user,
-            maxLaunchDelay: job.startWithinSec,
-        });
-        const { env } = definition["run"] as { env: { MESOS_BUILD: string } };
-        expect(job.build).toEqual(JSON.parse(env.MESOS_BUILD));
-        expect(demandOfBuild(job, "builds")).toEqual(demandOfJob(definition, "builds"));
-        expect(job.schedule).toEqual(schedule && { cron: schedule["cron"], timezone: schedule["timezone"] });
-    }
-    expect(workOf(siteWithoutMetronome(CHECK)).workloads["builds"]?.jobs).toEqual([]);
+test("the store gets a job for each release and check on each builder, and Metronome gets none", () => {
+    const site = buildSite(CHECK);
+    expect(Object.keys(launcherSchema.parse(launcherSettingsOf(site)).jobs)).toEqual([
+        ...["builds.daily.el9", "builds.daily.el9-arm", "builds.o2-tag.el9", "checks.o2.el9"],
+    ]);
+    expect(listAllWork(workOf(site)).jobs).toEqual([]);
+    expect(rightsOf(site, "metronome").join()).not.toMatch(/mesos-build|mesos-check/);
 });
 
 test("its principal may run builds and checks in its role, and nothing else", () => {
-    const site = siteWithoutMetronome(CHECK);
+    const site = buildSite(CHECK);
     expect(warningsOf(site)).toEqual([]);
     expect(rightsOf(site, "builds")).toEqual([
         '"roles":{"values":["builds"]}',
@@ -69,7 +60,7 @@ test("its principal may run builds and checks in its role, and nothing else", ()
 });
 
 test("a declared principal chooses the role, and TLS reaches the store", () => {
-    const site = siteWithoutMetronome({
+    const site = buildSite({
         [`${BUILDS} principal`]: "farm",
         "frameworks farm": { roles: ["jobs"] },
         "masters tls": { mode: "required" },
@@ -80,17 +71,8 @@ test("a declared principal chooses the role, and TLS reaches the store", () => {
     expect(rightsOf(site, "builds")).toEqual([]);
 });
 
-test("with Metronome, the store launches builds only if the stack file says so", () => {
-    expect(storeSettingsOf(siteWithMetronome()).launcher).toBeUndefined();
-    expect(rightsOf(siteWithMetronome(), "builds")).toEqual([]);
-    const site = changed({ [`${BUILDS} launcher`]: "store", ...CHECK }, siteWithMetronome());
-    expect(storeSettingsOf(site)).toEqual(storeSettingsOf(siteWithoutMetronome(CHECK)));
-    expect(workOf(site).workloads["builds"]?.jobs).toEqual([]);
-    expect(rightsOf(site, "metronome").join()).not.toContain("mesos-build");
-});
-
 test("filling work asks the store what waits", () => {
-    const site = siteWithoutMetronome({
+    const site = buildSite({
         "frameworks workqueue": { roles: ["fill"] },
         "workloads workQueue": {
             ...{ members: ["mesos1"], catalog: { hosts: ["mesos1"] }, filling: { roles: ["fill"] } },
@@ -99,26 +81,28 @@ test("filling work asks the store what waits", () => {
     });
     const hosts = listServices(planOf(site)).filter(({ service }) => service.kind === "workQueue");
     expect(JSON.parse(textOf(hosts, "/etc/mesos-workqueue/config.json"))).toMatchObject({
-        queues: [{ kind: "marathon" }, { kind: "framework", urls: ["http://10.0.0.21:8731/launcher"] }],
+        queues: [
+            { kind: "marathon" },
+            { kind: "metronome" },
+            { kind: "framework", urls: ["http://10.0.0.21:8731/launcher"] },
+        ],
     });
 });
 
 test("a build that is larger than its role's quota gets a warning", () => {
-    expect(warningsOf(siteWithoutMetronome({ "quotas builds limits cpus": 25 }))).toMatchObject([
+    expect(warningsOf(buildSite({ "quotas builds limits cpus": 25 }))).toMatchObject([
         { code: "QUOTA_FIT", path: "workloads.builds.releases.daily.size", allowed: "up to 25" },
     ]);
 });
 
 test("the front page asks the store what waits", () => {
-    const hosts = listServices(
-        planOf(siteWithoutMetronome({ frontPage: { hosts: ["mesos1"], from: ["10.9.0.0/24"] } })),
-    );
+    const hosts = listServices(planOf(buildSite({ frontPage: { hosts: ["mesos1"], from: ["10.9.0.0/24"] } })));
     const { files = {} } = hosts.find(({ service }) => service.kind === "frontPage") ?? {};
     expect(JSON.stringify(files)).toContain("http://10.0.0.21:8731/launcher");
 });
 
 test("a store without releases, as in a rehearsal, is deployed and launches nothing", () => {
-    const site = siteWithoutMetronome({ [`${BUILDS} releases`]: {}, "frameworks builds": { users: ["mesos-build"] } });
+    const site = buildSite({ [`${BUILDS} releases`]: {}, "frameworks builds": { users: ["mesos-build"] } });
     expect(storeSettingsOf(site).launcher).toBeUndefined();
     expect(Object.keys(storeFilesOf(site))).not.toContain("/etc/mesos-builds/mesos-secret");
 });
@@ -128,11 +112,65 @@ test.each([
     [{ [`${SCHEDULE} cron`]: "0 0 30 2 *" }, ["SCHEDULE_CRON_NEVER workloads.builds.releases.daily.schedule.cron"]],
     [{ [`${SCHEDULE} cron`]: "@daily" }, ["SCHEDULE_CRON workloads.builds.releases.daily.schedule.cron"]],
     [{ [`${SCHEDULE} timezone`]: "Zurich" }, ["SCHEDULE_TIME_ZONE workloads.builds.releases.daily.schedule.timezone"]],
-    // Only Metronome cannot wait for a year.
     [{ [`${SCHEDULE} cron`]: "0 0 LW 1 *" }, []],
-    [{ [`${BUILDS} launcher`]: "metronome" }, ["BUILDS_LAUNCHER workloads.builds.launcher"]],
+    [{ [`${BUILDS} launcher`]: "metronome" }, ["KEY_REMOVED workloads.builds.launcher"]],
+    [{ [`${BUILDS} launcher`]: "store" }, ["KEY_REMOVED workloads.builds.launcher"]],
+    [{ "frameworks metronome users": ["nobody", "mesos-build"] }, ["BUILDS_USER_SHARED frameworks.metronome.users"]],
     [{ [`${BUILDS} principal`]: "marathon" }, ["BUILDS_PRINCIPAL workloads.builds.principal"]],
     [{ taskUsers: "shared", "frameworks builds": { users: ["root"] } }, ["BUILDS_USER workloads.builds.user"]],
 ])("%j gives the errors %j", (changes, expected) => {
-    expect(faultsOf(siteWithoutMetronome(changes)).map(({ code, path }) => `${code} ${path}`)).toEqual(expected);
+    expect(faultsOf(buildSite(changes)).map(({ code, path }) => `${code} ${path}`)).toEqual(expected);
+});
+
+test("a program's record of version 1.4 opens with the field `launcher`", () => {
+    const siteRecord = { declaration: JSON.stringify(buildSite({ [`${BUILDS} launcher`]: "store" })) };
+    const [site] = listRecordedSites([{ urn: "", type: "pulumi-mesos:index:MesosSite", outputs: { siteRecord } }]);
+    expect(site?.config).toEqual(buildSite());
+});
+
+describe("a state in which Metronome has the builds", () => {
+    const jobOf = (parent: string, id: string, user: string): RecordedResource => ({
+        urn: `urn:pulumi:s::p::pulumi-mesos:${parent}$mesos:index:MetronomeJob::${id}`,
+        type: "mesos:index:MetronomeJob",
+        inputs: { definition: { id, run: { user } } },
+    });
+    const deployed = [
+        jobOf("workloads:ReleaseBuilder", "builds.daily.el9", "mesos-build"),
+        jobOf("workloads:ReleaseBuilder", "checks.o2.el9", "mesos-check"),
+        jobOf("metronome:MetronomeWork", "builds.own", "daemon"),
+    ];
+    function upgrade(changes: Tree, resources = deployed) {
+        const site = buildSite({ ...CHECK, ...changes });
+        const result = planSite(site, () => resources);
+        if ("issues" in result) return { issues: result.issues };
+        return {
+            issues: result.plan.warnings,
+            users: rightsOf(site, "metronome", result.plan).find((rule) => rule.startsWith('"users"')),
+        };
+    }
+
+    test("lets Metronome start them until its jobs are deleted", () => {
+        expect(upgrade({})).toMatchObject({
+            issues: [{ code: "BUILDS_MOVE", message: expect.stringContaining("in the role builds") as string }],
+            users: '"users":{"values":["task-metronome","mesos-build","mesos-check"]}',
+        });
+        expect(upgrade({}, deployed.slice(-1))).toEqual({ issues: [], users: '"users":{"values":["task-metronome"]}' });
+    });
+
+    test.each([
+        [{ "quotas jobs": { limits: { cpus: 100 } } }, "quota"],
+        [{ weights: { jobs: 2 } }, "weight"],
+        [{ "pools build defaultRole": "jobs" }, "pools"],
+    ])("with %j, asks for their role", (changes, tie) => {
+        expect(upgrade(changes).issues).toMatchObject([
+            {
+                ...{ code: "DEFAULT_CHANGED", path: "frameworks.builds" },
+                message: expect.stringContaining(`role jobs to the role builds, without its ${tie}`) as string,
+                fix: expect.stringContaining('to keep it:    builds: { roles: ["jobs"] }') as string,
+            },
+        ]);
+        expect(
+            upgrade({ ...changes, "frameworks builds": { roles: ["jobs"] }, "quotas builds": undefined }).issues,
+        ).toMatchObject([{ code: "BUILDS_MOVE", message: expect.stringContaining("in the role jobs") as string }]);
+    });
 });

@@ -6,13 +6,14 @@ import type { HostSpec } from "../../../../site/plan/types";
 import type { LauncherText } from "../../../../workloads/builds/program/launcher/settings";
 import { changed, planOf, type Tree } from "../../site/sites";
 
-export const siteWithMetronome = (): Tree =>
-    structuredClone(
-        parseStack(readFileSync(join(__dirname, "../../../sites/Pulumi.builds.yaml"), "utf8"), "/home/admin").config,
-    ) as Tree;
-
-export const siteWithoutMetronome = (changes: Tree = {}): Tree =>
-    changed({ metronome: undefined, "frameworks metronome": undefined, ...changes }, siteWithMetronome());
+export const buildSite = (changes: Tree = {}): Tree =>
+    changed(
+        changes,
+        structuredClone(
+            parseStack(readFileSync(join(__dirname, "../../../sites/Pulumi.builds.yaml"), "utf8"), "/home/admin")
+                .config,
+        ) as Tree,
+    );
 
 export const storeFilesOf = (site: Tree): HostSpec["files"] =>
     listServices(planOf(site)).find(({ host, service }) => host === "store1" && service.kind === "mesosAgent")?.files ??

@@ -2,20 +2,16 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { parseExport } from "../../../../clients/pulumiState";
+import { findDeployedDefinition } from "../../../../site/deployed/state";
 import { planSite, planSiteWork, type WorkPlan } from "../../../../site";
-import { parseStack } from "../../../../site/load";
-import { listServices } from "../../../../site/plan/services";
 import { distinguishingAttribute } from "../../../../workloads/builds/plan/definitions";
 import { locateRepository, type PullCheckConfig } from "../../../../workloads/builds/plan/pullChecks";
+import { type Job, launcherSchema } from "../../../../workloads/builds/program/launcher/settings";
 import { formatStoreMetrics } from "../../../../workloads/builds/program/report";
 import { buildSchema, storeSchema } from "../../../../workloads/builds/program/settings";
 import { changed, faultsOf, planOf, textOf, type Tree, warningsOf } from "../../site/sites";
-
-const example = (): Tree =>
-    structuredClone(
-        parseStack(readFileSync(join(__dirname, "../../../../tests/sites/Pulumi.builds.yaml"), "utf8"), "/home/admin")
-            .config,
-    ) as Tree;
+import { buildSite as example, launcherSettingsOf } from "./launcherSite";
 
 function workOf(site: Tree): WorkPlan | readonly string[] {
     const result = planSite(site);
@@ -24,28 +20,19 @@ function workOf(site: Tree): WorkPlan | readonly string[] {
     return "issues" in work ? work.issues.map(({ code, path }) => `${code} ${path}`) : work.work;
 }
 
-function planned(site: Tree): { store: WorkPlan["items"][number]; jobs: WorkPlan["jobs"] } {
+function planned(site: Tree): { store: WorkPlan["items"][number] } {
     const work = workOf(site);
-    const { items: [store] = [], jobs = [] } = ("workloads" in work ? work.workloads["builds"] : undefined) ?? {};
-    if (store !== undefined) return { store, jobs };
+    const store = "workloads" in work ? work.workloads["builds"]?.items[0] : undefined;
+    if (store !== undefined) return { store };
     throw new Error(JSON.stringify(work));
 }
 
-interface JobDefinition {
-    readonly run: {
-        readonly env: { readonly MESOS_BUILD: string };
-        readonly placement: { readonly constraints: readonly unknown[] };
-        readonly [field: string]: unknown;
-    };
-}
-
-const jobOf = (site: Tree, name: string): JobDefinition =>
-    planned(site).jobs.find((job) => job.name === name)?.definition as unknown as JobDefinition;
+const jobOf = (site: Tree, name: string): Job => launcherSchema.parse(launcherSettingsOf(site)).jobs[name] as Job;
 
 test("a job's settings are valid for its program and contain no secret", () => {
-    const { run } = jobOf(example(), "builds.daily.el9");
-    expect(run).toMatchObject({ cpus: 20, mem: 40_000, disk: 200_000, user: "mesos-build" });
-    expect(buildSchema.parse(JSON.parse(run.env.MESOS_BUILD))).toMatchObject({
+    const job = jobOf(example(), "builds.daily.el9");
+    expect(job).toMatchObject({ cpus: 20, memMiB: 40_000, diskMiB: 200_000, user: "mesos-build" });
+    expect(buildSchema.parse(job.build)).toMatchObject({
         name: "daily.el9",
         architecture: "slc9_x86-64",
         jobs: 20,
@@ -57,45 +44,32 @@ test("a job's settings are valid for its program and contain no secret", () => {
         },
         mirror: { url: "git://10.0.0.21:9418", dir: "/var/lib/mesos-builds" },
     });
-    expect(run.env.MESOS_BUILD).not.toContain("@@secret");
+    expect(JSON.stringify(job)).not.toContain("@@secret");
 });
 
-test("the store watches scheduled builds, with Metronome's password if there is one", () => {
-    const patrol = (changes: Readonly<Record<string, unknown>>): unknown => {
-        const { env } = planned(changed(changes, example())).store.definition as {
-            env: { MESOS_BUILDS_STORE: string };
-        };
-        return storeSchema.parse(JSON.parse(env.MESOS_BUILDS_STORE)).patrol;
+test("the store watches scheduled builds", () => {
+    const { env } = planned(example()).store.definition as { env: { MESOS_BUILDS_STORE: string } };
+    expect(storeSchema.parse(JSON.parse(env.MESOS_BUILDS_STORE)).patrol?.jobs).toEqual([
+        { job: "builds.daily.el9", build: "daily.el9", startWithinSec: 7200 },
+        { job: "builds.daily.el9-arm", build: "daily.el9-arm", startWithinSec: 7200 },
+    ]);
+});
+
+test("the store starts with the settings of version 1.4, which its app has until `up` changes it", () => {
+    const state = parseExport(readFileSync(join(__dirname, "../../../released/c46d03b/lab/stack-export.json"), "utf8"));
+    const { env } = findDeployedDefinition({ resources: () => state }, "/builds/store") as {
+        env: Record<string, string>;
     };
-    const jobs = (JSON.parse(JSON.stringify(patrol({}))) as { jobs: { job: string }[] }).jobs.map(({ job }) => job);
-    expect(jobs).toEqual(
-        planned(example()).jobs.flatMap(({ name, schedule }) => (schedule === undefined ? [] : [name])),
-    );
-    expect(jobs.length).toBeGreaterThan(0);
-    const metronome = (existing: object): Record<string, unknown> => ({
-        metronome: { existing: { urls: ["https://m1:9443"], ...existing } },
-    });
-    expect(patrol(metronome({}))).toMatchObject({ urls: ["https://m1:9443"], jobs: [{ startWithinSec: 7200 }, {}] });
-    const withLogin = { ...metronome({ user: "admin", passwordSecret: "word" }), "workloads builds checks": {} };
-    const { login } = patrol(withLogin) as { login: { user: string; passwordFile: string } };
-    const plan = planOf(changed(withLogin, example()));
-    expect(login.user).toBe("admin");
-    expect(plan.secrets).toContainEqual({ name: "word", length: 0, given: true });
-    expect(listServices(plan).flatMap(({ files }) => files[login.passwordFile] ?? [])).toMatchObject([
-        { mode: "0600", secrets: ["word"] },
-    ]);
+    expect(env["MESOS_BUILDS_STORE"]).toContain('"metronome":');
+    expect(storeSchema.safeParse(JSON.parse(env["MESOS_BUILDS_STORE"] ?? "")).error).toBeUndefined();
 });
 
-test("a build runs only in its builder's pool, follows its schedule, and never runs twice at once", () => {
-    expect(jobOf(example(), "builds.daily.el9-arm").run.placement.constraints).toEqual([
-        { attribute: "architecture", operator: "IS", value: "slc9_aarch64" },
-    ]);
-    const schedules = planned(example()).jobs.map(({ name, schedule }) => [name, schedule]);
-    expect(schedules).toEqual([
-        ["builds.daily.el9", expect.objectContaining({ cron: "0 1 * * *", concurrencyPolicy: "FORBID" })],
-        ["builds.daily.el9-arm", expect.objectContaining({ timezone: "Europe/Zurich" })],
-        ["builds.o2-tag.el9", undefined],
-    ]);
+test("a build runs only in its builder's pool, and follows its schedule", () => {
+    expect(jobOf(example(), "builds.daily.el9-arm")).toMatchObject({
+        mark: { attribute: "architecture", value: "slc9_aarch64" },
+        schedule: { cron: "0 1 * * *", timezone: "Europe/Zurich" },
+    });
+    expect(jobOf(example(), "builds.o2-tag.el9").schedule).toBeUndefined();
 });
 
 test("the store is a single instance on its host, which an update replaces", () => {
@@ -121,7 +95,10 @@ test("only builders and the store's host get programs, folders and a password, w
     expect(secrets(store1)).toEqual([
         ["/etc/mesos-builds/logins", "0600", "mesos-store", "builds-password"],
         ["/etc/mesos-builds/release-token", "0600", "mesos-store", "builds-release-token"],
-        ["/etc/mesos-builds/metronome-authorities.pem", "0644", "root"],
+        ["/etc/mesos-builds/launcher.json", "0644", "root"],
+        ["/etc/mesos-builds/mesos-secret", "0600", "mesos-store", "principal-builds"],
+        ["/etc/mesos-builds/launch-token", "0600", "mesos-store", "builds-launch-token"],
+        ["/etc/mesos-builds/mesos-authorities.pem", "0644", "root"],
     ]);
     expect(build01?.packages.map(({ name }) => name)).toEqual(["mesos", "curl", "nodejs", "git", "rsync"]);
     for (const host of [build01, store1]) expect(host?.files["/usr/lib/mesos-builds/mesos-builds.js"]).toBeDefined();
@@ -193,7 +170,7 @@ test.each<[string, Record<string, unknown>, string]>([
     ["a user that a pool does not make", { [`${builds} user`]: "builder" }, "BUILDS_USER workloads.builds.user"],
     [
         "a user that is not the principal's",
-        { taskUsers: "shared", "frameworks metronome users": ["root"] },
+        { taskUsers: "shared", "frameworks builds": { users: ["root"] } },
         "BUILDS_USER workloads.builds.user",
     ],
     [
@@ -211,7 +188,7 @@ test.each<[string, Record<string, unknown>, string]>([
     [
         "a day that never comes",
         { [`${daily} schedule cron`]: "0 0 30 2 *" },
-        "SCHEDULE_CRON_NEVER workloads.builds.releases.daily/schedules(0)/cron",
+        "SCHEDULE_CRON_NEVER workloads.builds.releases.daily.schedule.cron",
     ],
 ])("refuses %s", (_what, changes, expected) => {
     const site = changed(changes, example());
@@ -228,7 +205,7 @@ test.each([
         { [`${el9} architecture`]: architecture, "pools build attributes": { architecture } },
         example(),
     );
-    expect(buildSchema.parse(JSON.parse(jobOf(site, "builds.daily.el9").run.env.MESOS_BUILD))).toMatchObject({
+    expect(buildSchema.parse(jobOf(site, "builds.daily.el9").build)).toMatchObject({
         architecture,
     });
     expect(warningsOf(site).some(({ code }) => code === "BUILDER_UNKNOWN_ARCHITECTURE")).toBe(warns);
@@ -240,7 +217,7 @@ test("warns of an argument that leaves nothing to publish", () => {
 });
 
 test("a job has only settings that older programs know, unless the stack file uses newer ones", () => {
-    const settingsOf = (site: Tree) => JSON.parse(jobOf(site, "builds.daily.el9").run.env.MESOS_BUILD) as object;
+    const settingsOf = (site: Tree) => launcherSettingsOf(site).jobs["builds.daily.el9"]?.build ?? {};
     expect(Object.keys(settingsOf(example())).join(" ")).toBe(
         "name architecture recipes packages defaults arguments environment timeoutSec qa jobs program store mirror heartbeatSec",
     );
@@ -280,9 +257,9 @@ describe("checks of pull requests", () => {
     });
 
     test("run as a user of their own, with neither the token nor the builders' password", () => {
-        const { run } = jobOf(withCheck(), "checks.o2.el9");
-        expect(run).toMatchObject({ cpus: 4, user: "mesos-check" });
-        expect(buildSchema.parse(JSON.parse(run.env.MESOS_BUILD))).toMatchObject({
+        const job = jobOf(withCheck(), "checks.o2.el9");
+        expect(job).toMatchObject({ cpus: 4, user: "mesos-check" });
+        expect(buildSchema.parse(job.build)).toMatchObject({
             checkedSource: "o2",
             store: { user: "checker", passwordFile: "/etc/mesos-builds/checks-password" },
             mirror: { dir: "/var/lib/mesos-builds-checks" },
@@ -290,12 +267,18 @@ describe("checks of pull requests", () => {
         const plan = planOf(withCheck());
         const filesOn = (host: string) =>
             Object.entries(plan.pools.flatMap(({ agents }) => agents).find((agent) => agent.host === host)?.files ?? {})
-                .filter(([path]) => path.startsWith("/etc/mesos-builds/") && !path.endsWith("-authorities.pem"))
+                .filter(([path]) => path.startsWith("/etc/mesos-builds/") && !/\.(pem|json)$/.test(path))
                 .map(([path, { owner, mode }]) => `${path.slice("/etc/mesos-builds/".length)} ${owner} ${mode}`);
         expect(["build01", "arm01", "store1"].map(filesOn)).toEqual([
             ["password mesos-build 0600", "checks-password mesos-check 0600"],
             ["password mesos-build 0600"],
-            ["logins mesos-store 0600", "release-token mesos-store 0600", "secret-forge-token mesos-store 0600"],
+            [
+                "logins mesos-store 0600",
+                "release-token mesos-store 0600",
+                "secret-forge-token mesos-store 0600",
+                "mesos-secret mesos-store 0600",
+                "launch-token mesos-store 0600",
+            ],
         ]);
         expect(plan.secrets).toContainEqual({ name: "forge-token", length: 0, given: true });
     });

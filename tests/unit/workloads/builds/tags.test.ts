@@ -28,7 +28,7 @@ async function play(tags: string, state = "published", pattern = "v*"): Promise<
         runs: { findRun: (name) => records.get(name), findLaunchedRun: () => undefined },
     });
     const startRun = jest.fn();
-    await follower.advance(() => ({ listRuns: () => Promise.resolve([]), startRun, stopRun: jest.fn() }));
+    await follower.advance({ listRuns: () => Promise.resolve([]), startRun, stopRun: jest.fn() });
     expect(follower.troubles).toEqual(tags === "down" ? ["b: cannot read the tags of o2: no answer"] : []);
     if (startRun.mock.calls.length === 0) return undefined;
     const run = `run-${nowMs}`;

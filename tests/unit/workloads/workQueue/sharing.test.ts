@@ -26,7 +26,13 @@ function planModel(changes: Tree = {}) {
 
 test("only a framework that evicts may ask the other schedulers", () => {
     const { site, acls, files, settings } = planModel();
-    expect(settings.queues.map(({ kind }) => kind)).toEqual(["marathon", "metronome", "framework", "framework"]);
+    expect(settings.queues.map(({ kind }) => kind)).toEqual([
+        "marathon",
+        "metronome",
+        "framework",
+        "framework",
+        "framework",
+    ]);
     expect(files?.[settings.queues[0]?.passwordFile ?? ""]).toMatchObject({ mode: "0600", owner: "workqueue" });
     expect(JSON.stringify(listAudiences(site).metronomeClients)).toContain("alimesos02");
     const viewsRoles = '{"principals":{"values":["workqueue"]},"roles":{"type":"ANY"}}';
@@ -130,17 +136,10 @@ test.each<[string, Tree, boolean]>([
     ["with a limit of 300 CPUs", { ...withoutFilling, "quotas montecarlo": { limits: { cpus: 300 } } }, true],
     ["with two workers for each builder", { ...withoutFilling, [`${queue} ceiling`]: { workers: 24 } }, true],
     ["with one worker fewer", { ...withoutFilling, [`${queue} ceiling`]: { workers: 23 } }, false],
+    ["on the builders", { ...withoutFilling, [`${queue} pools`]: ["build"] }, true],
     ["on other pools", { ...withoutFilling, [`${queue} pools`]: ["relval"] }, false],
 ])("check knows whether a production %s can starve the nightly build", (_, changes, starves) => {
-    expect(describeStarvation(changes).includes("builds.daily")).toBe(starves);
-});
-
-test.each([
-    ["build", true],
-    ["relval", false],
-])("check knows whether workers in the pool %s can starve a build that the store launches", (pool, starves) => {
-    const changes = { ...withoutFilling, [`${queue} pools`]: [pool], "workloads builds launcher": "store" };
-    expect(describeStarvation(changes).includes("workloads.builds")).toBe(starves);
+    expect(describeStarvation(changes).includes("workloads.builds.releases.daily")).toBe(starves);
 });
 
 test.each([

@@ -130,7 +130,7 @@ export class TagFollower {
     }
 
     /** Failures become {@link troubles}. */
-    public async advance(connect: () => Launcher): Promise<void> {
+    public async advance(launcher: Launcher): Promise<void> {
         const { config, now } = this.options;
         if (this.damage !== undefined) this.load();
         if (this.isPaused) return;
@@ -141,7 +141,7 @@ export class TagFollower {
         await this.attempt("start the build of a tag", async () => {
             this.settleFirst();
             const [first] = this.queue;
-            if (first !== undefined && first.run === undefined) await this.runners.scaleTo(1, connect(), now());
+            if (first !== undefined && first.run === undefined) await this.runners.scaleTo(1, launcher, now());
         });
     }
 

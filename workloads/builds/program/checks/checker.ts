@@ -100,7 +100,7 @@ export class Checker {
     }
 
     /** Does what is due. A step that fails is reported in `troubles`, and does not hold up the others. */
-    public async advance(connect: () => Launcher): Promise<void> {
+    public async advance(launcher: Launcher): Promise<void> {
         const { config, runs, now } = this.options;
         this.queue.followRuns((name) => runs.findRun(name), now());
         const isPolling = now() >= Math.max(this.dueMs.pulls, this.dueMs.forge);
@@ -113,7 +113,10 @@ export class Checker {
             await this.attempt("post a status", () => this.postStatuses(isPolling));
         for (const [build, runners] of this.runners) {
             const count = Math.min(config.parallel, this.queue.countDemand(build, now()));
-            await this.attempt(`run ${build}`, () => runners.scaleTo(count, connect(), now()));
+            const tasks = this.queue.checks.flatMap((check) =>
+                check.build === build && check.state === "running" ? (runs.findRun(check.run ?? "")?.task ?? []) : [],
+            );
+            await this.attempt(`run ${build}`, () => runners.scaleTo(count, launcher, now(), tasks));
         }
         await this.attempt("save its queue", () => this.save());
     }

@@ -23,12 +23,20 @@ export class Runners {
         this.startsSinceClaim = 0;
     }
 
-    /** @throws {Error} when Metronome does not answer, or runs do not get as far as asking for work */
-    public async scaleTo(count: number, launcher: Launcher, nowMs: number): Promise<void> {
+    /**
+     * @param tasks ids of those that are at work. They count even if the launcher has not started them.
+     * @throws {Error} when runs do not get as far as asking for work
+     */
+    public async scaleTo(
+        count: number,
+        launcher: Launcher,
+        nowMs: number,
+        tasks: readonly string[] = [],
+    ): Promise<void> {
         if (count === 0 && !this.mayHaveRuns) return;
         const runs = await launcher.listRuns(this.job);
         this.mayHaveRuns = runs.length > 0 || count > 0;
-        let active = 0;
+        let active = tasks.filter((task) => !runs.some(({ id }) => task.includes(id))).length;
         for (const run of runs) {
             const use = this.useOf(run.id);
             if (use === "obsolete" || (use !== "checking" && isUnreachable(run)))

@@ -1,5 +1,4 @@
-/** What starts and stops builds: Metronome, or the store itself as a framework of Mesos. */
-import type { MetronomeClient } from "../../../../clients/metronome/client";
+/** Starts and stops builds, as the store's queues and `pulumi-mesos build` see it. */
 
 /** A run that waits for a builder, or has a task. */
 export interface ActiveRun {
@@ -20,9 +19,3 @@ export interface Launcher {
 
 export const isUnreachable = ({ tasks = [] }: ActiveRun): boolean =>
     tasks.some(({ status }) => status === "TASK_UNREACHABLE");
-
-export const launchByMetronome = (client: Pick<MetronomeClient, keyof Launcher>): Launcher => ({
-    listRuns: async (job) => (await client.listRuns(job)) as unknown as ActiveRun[],
-    startRun: (job) => client.startRun(job),
-    stopRun: (job, id) => client.stopRun(job, id),
-});

@@ -1,5 +1,5 @@
 /**
- * Requests to the store's own launcher. Changes need the token of `pulumi-mesos build`.
+ * Requests to the store's launcher. Changes need the launch token.
  *
  *     GET  /launcher/status.json
  *     POST /launcher/jobs/JOB/runs            with a variant as its body, or without one
@@ -37,7 +37,7 @@ export async function answerLauncher(
     const [, job, run] = RUNS_PATH.exec(path) ?? [];
     if (job === undefined) return NOT_FOUND;
     if (method !== "POST") return say(405, "Use POST to start or stop a run.");
-    if (!hasToken(request, tokenFile)) return say(401, "This needs the token of `pulumi-mesos build`.");
+    if (!hasToken(request, tokenFile)) return say(401, "This needs the `launchToken` of the stack's outputs.");
     if (run !== undefined) {
         await launcher.stopRun(job, run);
         return say(200, "The run is stopped.");

@@ -1,4 +1,4 @@
-/** The runs that the store launches itself, and the times of their schedules. Every change is written before Mesos hears of it. */
+/** The runs that the store launches, and the times of their schedules. Every change is written before Mesos hears of it. */
 import { randomBytes } from "node:crypto";
 import { parseCron } from "../../../../clients/metronome/definitions/cron";
 import { nextRun } from "../../../../clients/metronome/definitions/cronTimes";
@@ -47,6 +47,8 @@ interface Saved {
     /** By job. */
     readonly due: Record<string, Due>;
     readonly mishaps: Mishap[];
+    /** The jobs that have had a run. Version 1.4 lacks it. */
+    readonly started?: readonly string[];
 }
 
 /** In Metronome's form, by which `logs`, `tasks` and drains recognize the tasks of a job. */
@@ -118,9 +120,17 @@ export class RunList {
         if (this.jobOf(request) === undefined)
             throw new Error(`the store does not have the job ${request.variant?.of ?? request.job}`);
         const id = createRunId(createdMs);
+        const { started = [] } = this.saved;
+        if (request.variant === undefined)
+            this.saved = { ...this.saved, started: [...new Set([...started, request.job])] };
         this.put({ ...request, id, createdMs });
         this.log(`run ${id} of ${request.job} waits for a builder`);
         return id;
+    }
+
+    /** Whether the store has ever started the job, or is about to. */
+    public hasTakenOver(job: string, nowMs: number): boolean {
+        return this.saved.started?.includes(job) === true || (this.findDueMs(job) ?? Infinity) <= nowMs;
     }
 
     /** A run with a task stays in the list until the task has ended, so that it is also killed on a host that returns. */

@@ -1,6 +1,7 @@
-/** Launches builds without Metronome. Whatever goes wrong with Mesos, the store goes on serving its packages. */
+/** Launches builds as a framework of Mesos. Whatever goes wrong with Mesos, the store goes on serving its packages. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { findOwner } from "../../../../clients/mesos/taskOwner";
 import { MastersList, readCredential, SubscriptionEnded } from "../../../../clients/scheduler";
 import { firstLine } from "../../../../common/errors";
 import type { FrameworkParts } from "../../../../programs/service/framework";
@@ -89,9 +90,15 @@ export class StoreLauncher implements Launcher {
         return Promise.resolve();
     }
 
-    /** Whether a schedule or a user has asked for the run of this task. Metronome may still start runs while it is being removed. */
-    public isRequested(task: string): boolean {
-        return this.list.runs.some(({ id, cause }) => cause !== "queue" && task.includes(id));
+    /**
+     * Whether the run of this task should end if no tag waits for it, because another run does what it was started for. During an upgrade
+     * from version 1.4, the task may be Metronome's: its runs of a job count until the store starts that job itself.
+     */
+    public isSpare(task: string): boolean {
+        const own = this.list.runs.find(({ id }) => task.includes(id));
+        if (own !== undefined) return own.cause === "queue";
+        const owner = findOwner(task, "", false);
+        return owner.kind === "job" && this.list.hasTakenOver(owner.name, this.options.now());
     }
 
     private hasReported(run: string): boolean {
@@ -112,7 +119,7 @@ export class StoreLauncher implements Launcher {
             this.settingsError = undefined;
             return access;
         } catch (error) {
-            // The file is removed when Metronome takes over, before the store restarts.
+            // With the last release, the file is removed before the store restarts.
             this.list.jobs = {};
             this.settingsError = `cannot use ${settingsFile}: ${firstLine(error)}`;
             return undefined;

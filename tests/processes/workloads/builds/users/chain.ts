@@ -213,7 +213,7 @@ export class Chain {
     private async runStore(): Promise<void> {
         await this.store.watcher.watch();
         await this.store.processRuns();
-        await this.store.followers[0]?.advance(() => IDLE_LAUNCHER);
+        await this.store.followers[0]?.advance(IDLE_LAUNCHER);
     }
 
     /** The folder of the software that a campaign works with. */
