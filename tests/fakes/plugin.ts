@@ -212,7 +212,7 @@ const clients: Clients = {
     zookeeper: {
         getMode: (address) =>
             Promise.resolve(
-                up(hostAt(address), "zookeeper.service") ? (address.endsWith("2") ? "leader" : "follower") : undefined,
+                up(hostAt(address), "zookeeper.service") ? (isLeader(address) ? "leader" : "follower") : undefined,
             ),
         countSyncedFollowers: () => Promise.resolve(2),
         nodeExists: () => Promise.resolve(true),
@@ -239,6 +239,8 @@ const clients: Clients = {
         },
     },
 };
+
+const isLeader = (address: string): boolean => /2(\.invalid)?$/.test(address);
 
 /** Where it is noted which host was changed by an address. */
 const noteOf = (address: string): string => join(folder, `at-${address}`);
@@ -301,7 +303,7 @@ function connectMasters(listHosts: () => readonly string[]): HttpMesosClient {
     const client = mesos.connect();
     const health = { recovered: true, activeAgents: 0 };
     client.getHealth = ({ name, address }) =>
-        Promise.resolve(up(name, "mesos-master.service") ? { ...health, elected: address.endsWith("2") } : undefined);
+        Promise.resolve(up(name, "mesos-master.service") ? { ...health, elected: isLeader(address) } : undefined);
     return client;
 }
 
