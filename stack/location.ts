@@ -4,8 +4,8 @@ import { dirname } from "node:path";
 import { findPulumiProject, readProjectDefaults } from "../clients/pulumiProject";
 import type { RecordedResource } from "../clients/pulumiState";
 import { UserError } from "../common/errors";
-import type { Origins } from "../components/site/inspector";
-import { formatIssues, planSite, type PlanResult, type SitePlan } from "../site";
+import { findOrigin, type Origins } from "../components/site/inspector";
+import { formatIssues, type Issue, planSite, type PlanResult, type SitePlan } from "../site";
 import { selectSiteResources, type SiteRecord } from "../site/deployed/record";
 import { expandHome, type LoadedStack, loadStack, parseStack } from "../site/load";
 import { outlineSite } from "../site/outline";
@@ -68,6 +68,9 @@ export function loadSite(location: Declared): LoadedStack {
     const { config, issues, warnings, groups, locate } = mergeSiteFiles(recorded.config, folder);
     // The program may give secrets that the stack file lacks, and reports those that are missing.
     const values = { ...stack.values, hasSecret: () => true };
+    // Only the stack's own values have a line but no file.
+    const findSource = ({ line, path }: Issue) =>
+        line === undefined ? findOrigin(recorded.origins ?? {}, path) : file;
     return {
         ...stack,
         config: expandHome(config),
@@ -75,7 +78,7 @@ export function loadSite(location: Declared): LoadedStack {
         warnings,
         hostGroups: groups,
         values,
-        locate: (found) => [...locate(found)],
+        locate: (found) => locate(found).map((issue) => ({ ...issue, file: issue.file ?? findSource(issue) })),
     };
 }
 

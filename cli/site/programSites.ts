@@ -2,13 +2,13 @@
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Issue, makeIssue } from "../../common/issue";
-import { findOrigin } from "../../components/site/inspector";
 import type { PlanResult } from "../../site";
 import type { LoadedStack } from "../../site/load";
 import type { ProgramWork } from "../../site/programWork";
 import {
     findProject,
     loadProgramStack,
+    loadSite,
     locateStack,
     planLocation,
     type RecordedSite,
@@ -31,25 +31,12 @@ export interface Declaration {
 }
 
 function describeSite(location: StackLocation, recorded: RecordedSite, failure: Declaration["failure"]): Declaration {
-    const loaded = loadProgramStack(location);
-    const stack: LoadedStack = {
-        ...loaded,
-        // The program itself reports secrets that are missing.
-        values: { ...loaded.values, hasSecret: () => true },
-        warnings: [],
-        locate: (issues) =>
-            issues.map((issue) => ({
-                ...issue,
-                file:
-                    issue.file ??
-                    (issue.line === undefined ? findOrigin(recorded.origins ?? {}, issue.path) : location.file),
-            })),
-    };
+    const site = { ...location, recorded };
     return {
         file: `the program's site ${recorded.cluster}`,
         root: location.folder,
-        stack,
-        result: planLocation({ ...location, recorded }),
+        stack: loadSite(site),
+        result: planLocation(site),
         program: recorded.work,
         failure,
     };

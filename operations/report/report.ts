@@ -1,6 +1,6 @@
 /** The report as data: what `--json` prints, and what the page shows. */
 import { groupBy } from "../../common/groupBy";
-import { asString, UNKNOWN } from "../../common/json";
+import { asObject, asString, UNKNOWN } from "../../common/json";
 import { compareNames, sortNames, summarizeNames } from "../../common/wording";
 import { describeRefreshErrors } from "../../stack/preview/refreshErrors";
 import {
@@ -223,7 +223,8 @@ export function createReport(previewed: Preview, backups?: Backups): Report {
         ...violations.flatMap(({ isMandatory, text }) => (isMandatory ? [] : [text])),
     ];
     const access = findAccessChanges(steps);
-    const cluster = (site as { cluster?: unknown } | undefined)?.cluster;
+    // A program's site is not in the configuration.
+    const cluster = asObject(site)["cluster"] ?? steps.map(({ after }) => after?.inputs?.["cluster"]).find(Boolean);
     const verdict = changed.length > 0 ? "changes" : "no change";
     const sortedHosts = [...hosts].sort(
         (a, b) => actionOrder.indexOf(a.action) - actionOrder.indexOf(b.action) || compareNames(a.host, b.host),
