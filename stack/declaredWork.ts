@@ -13,6 +13,8 @@ import { normalizeJob } from "../clients/metronome/definitions";
 import { isEncrypted } from "../clients/pulumiState";
 import { isObject, type Json, type JsonObject, UNKNOWN } from "../common/json";
 import { planSiteWork, type SitePlan, secretsIn, type WorkPlan } from "../site";
+import { isFileWork } from "../site/deployed/record";
+import { isWork, recordedId } from "../site/deployed/state";
 import { listAllWork } from "../site/plan/work";
 import type { SiteConfig } from "../site/schema";
 import { loadSite, type ValidSite } from "./location";
@@ -46,6 +48,10 @@ export function listDeclaredIds(work: WorkPlan): WorkIds {
             .map(({ id }) => id);
     return { apps: idsOf("app"), pods: idsOf("pod"), jobs: listJobs(work).map(({ name }) => name) };
 }
+
+/** Those of a program's own resources, also on a server that others run, where nothing in the state ties them to a site. */
+export const listProgramIds = ({ recorded }: Pick<ValidSite, "recorded">): string[] =>
+    (recorded?.resources ?? []).filter((resource) => isWork(resource) && !isFileWork(resource)).map(recordedId);
 
 /** The declared value with the live one in place of secrets, which are not known here. */
 function keepSecrets(declared: Json, live: Json | undefined): Json {

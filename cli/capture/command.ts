@@ -18,7 +18,7 @@ import type { SiteServers } from "../../operations/observe/servers";
 import { formatIssues, planSiteWork, type WorkPlan } from "../../site";
 import { keepImageUser } from "../../site/plan/dockerUsers";
 import { listConfigKeys } from "../../site/load";
-import { listDeclaredIds } from "../../stack/declaredWork";
+import { listDeclaredIds, listProgramIds } from "../../stack/declaredWork";
 import { loadProgramStack, loadSite, type StackLocation } from "../../stack/location";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { Passwords } from "./passwords";
@@ -213,7 +213,7 @@ export async function captureWork(ids: readonly string[], options: CaptureOption
     const { work } = servers.access;
     if (work === undefined)
         throw new UserError("the stack's apps or jobs have errors\n  fix: pulumi-mesos check lists them");
-    const declared = new Set(Object.values(listDeclaredIds(work)).flat());
+    const declared = new Set([...Object.values(listDeclaredIds(work)).flat(), ...listProgramIds(open)]);
     const all = await listRunning(servers);
     const running = selectRunning(all, ids);
     const chosen = running.filter(({ id }) => !declared.has(id));

@@ -17,11 +17,10 @@ import { readUndeclared } from "../../operations/observe/status/undeclared";
 import { readWork } from "../../operations/observe/status/work";
 import { createReport, type Report } from "../../operations/report/report";
 import { createBackupReader } from "../../operations/backup/status";
-import { isWork, recordedId } from "../../site/deployed/state";
 import { keepMembers } from "../../site/plan/elastic";
 import { routeToOthers } from "../../site/plan/routes";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
-import { planDeclaredWork } from "../../stack/declaredWork";
+import { listProgramIds, planDeclaredWork } from "../../stack/declaredWork";
 import { ExcerptStack } from "../../stack/excerptStack";
 import { readMembers } from "../../stack/members";
 import { runPreview } from "../../stack/preview/runPreview";
@@ -62,7 +61,7 @@ async function openReader(open: OpenSite, drift: boolean): Promise<SiteReader & 
     const readState = createStateReader(new ExcerptStack(open), open.resources);
     const readResources = async () => (await readState()) ?? [];
     const readBackups = createBackupReader({ ...open, plan }, openSsh, readResources);
-    const workIds = open.recorded?.resources.filter(isWork).map(recordedId);
+    const workIds = listProgramIds(open);
     const read = async (): Promise<SiteStatus> => {
         const servers = connect();
         const autoscaler = await readAutoscalerStatus(plan, () => readMembers(plan, new SiteStack(open)));

@@ -27,10 +27,16 @@ const readOutputs = (...options: string[]): Outputs =>
 
 test.each(RUNS)("$verb $args", async ({ verb, args, shows, status = 0 }) => {
     const words = args.replace("KEY", site.keyFile).replace("COMMIT", site.commit).split(" ").filter(Boolean);
-    expect(await site.run(...verb.split(" "), "-s", "test", ...words)).toEqual({
-        status,
-        text: expect.stringMatching(shows) as unknown,
-    });
+    const outcome = await site.run(...verb.split(" "), "-s", "test", ...words);
+    expect(outcome.text).toMatch(shows);
+    expect(outcome.status === status ? status : outcome).toBe(status);
+});
+
+test("an app can be imported beside the program's", async () => {
+    const options = ["-s", "test", "--preview-only", "--generate-code=false"];
+    expect(await site.succeed("import", ...options, "mesos:index:MarathonApp", "again", "/shop/web")).toContain(
+        "1 to import",
+    );
 });
 
 test("the stack has the outputs of a stack file's, in which only the secrets are hidden", () => {

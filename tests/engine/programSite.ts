@@ -110,7 +110,10 @@ export class ProgramSite {
         for (const kind of ["master", "agent", "campaign"] as const) ports[kind] = await listen(servers[kind]);
         this.marathonUrl = await this.marathon.start();
         const urls = await Promise.all([this.mesos.agent.start(), this.mesos.master.start()]);
-        writeLockSsh(stack.tools, `[[ "$*" = *uptime* ]] && { echo "ssh to $address"; exit 0; }`);
+        writeLockSsh(
+            stack.tools,
+            `[[ "$*" = *uptime* ]] && { echo pulumi-mesos:start | tee /dev/stderr; echo "ssh $*"; exit 0; }`,
+        );
         writeFileSync(join(stack.dir, "resolver.cjs"), RESOLVER);
         this.env = {
             NODE_OPTIONS: `--require ${join(stack.dir, "resolver.cjs")}`,
@@ -119,6 +122,9 @@ export class ProgramSite {
             GITHUB_TOKEN: this.forge.token,
             GITHUB_EVENT_NAME: "push",
             CI_API_V4_URL: undefined,
+            // For `import`.
+            PULUMI_MESOS_MARATHON: this.marathonUrl,
+            PULUMI_MESOS_MARATHON_CREDENTIALS: `admin:${MARATHON_PASSWORD}`,
         };
         stack.setValue("site", undefined);
         this.declare();
@@ -126,6 +132,7 @@ export class ProgramSite {
         git("init", "-q");
         git("-c", "user.name=tests", "-c", "user.email=tests@example.org", "commit", "-qm", "Begin", "--allow-empty");
         this.commit = git("rev-parse", "HEAD").trim();
+        this.forge.merged = { commit: this.commit, head: this.commit };
         await this.succeed("up", "-s", "test", "--yes", "--skip-preview");
         const { text } = stack.pulumi("stack", "export", "-s", "test", "--show-secrets");
         this.startServers(parseExport(text), urls);
@@ -148,8 +155,14 @@ export class ProgramSite {
             return this.servers[kind].on("request", answer);
         };
         mesos.reset();
-        const answers = JSON.stringify(mesos.master.answers).replaceAll('"port":0', `"port":${ports.agent}`);
-        mesos.master.answers = JSON.parse(answers) as Record<string, unknown>;
+        const answers = JSON.stringify(mesos.master.answers)
+            .replaceAll('"port":0', `"port":${ports.agent}`)
+            .replaceAll('{"state":"TASK_RUNNING",', '$&"container_status":{"container_id":{"value":"c0ffee"}},');
+        mesos.master.answers = {
+            ...(JSON.parse(answers) as object),
+            GET_AGENTS: { get_agents: {} },
+            GET_TASKS: { get_tasks: {} },
+        };
         serve("master", "m2", requirePassword(readSecret("principal-operator"), passTo(master)));
         serve("agent", "w1", passTo(agent));
         serve(
