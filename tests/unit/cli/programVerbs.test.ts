@@ -19,6 +19,6 @@ test("every verb that takes a site runs on that of a program", () => {
 
 test.each(Object.entries(SUITES))("%s runs in %s, which has a program", (verb, suite) => {
     const text = readFileSync(join(__dirname, "../..", `${suite}.test.ts`), "utf8");
-    expect(text).toMatch(/asProgram\(|useProgram\(/);
+    expect(text).toMatch(/asProgram\(|new ProgramSite\(/);
     expect(text).toContain(`("${verb}"`);
 });
