@@ -23,6 +23,7 @@ beforeAll(() => {
         "prod",
         "lab/Pulumi.lab.yaml",
         "schema/site.schema.json",
+        "schema/declaration.ts",
         "docs/commands.md",
         "docs/reference.md",
         "lab/README.md",
