@@ -116,8 +116,9 @@ describe.each(folders)("%s", (folder) => {
     test("with the keeping lines, nothing is replaced, deleted or drained, and no task ends", () => {
         const { ok, text, changes } = site.previewAsDeployed();
         expect(ok ? "" : text).toBe("");
-        // The store takes over Metronome's builds, whose runs end first.
-        expect(changes.filter((change) => !/^(create|update|read) |^delete builds\./.test(change))).toEqual([]);
+        // The store takes over Metronome's builds, so its host needs no rules for Metronome's port.
+        const moved = folder === "c46d03b/lab" ? /^delete (builds\.|firewall-bm6$)/ : undefined;
+        expect(changes.filter((change) => !/^(create|update|read) /.test(change) && !moved?.test(change))).toEqual([]);
         expect(text).not.toMatch(/: drains/);
         // Our own apps restart for a new version of their program, which the digest names.
         expect(text).not.toMatch(/: restarts \d+ tasks?: (?!env\.\w+_SHA256$)/m);
