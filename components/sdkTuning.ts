@@ -1,5 +1,6 @@
 /** Changes of how Pulumi's SDK deals with errors, for every program. No error loses its stack trace by them. */
 import { hasEngine } from "./shared/ownState";
+import { findInspector } from "./site/inspector";
 
 /**
  * The SDK's source maps put its files one folder too high, as in `node_modules/@pulumi/output.ts`. When Pulumi prints a program's error,
@@ -49,7 +50,6 @@ function quietShutdown(): void {
 export function tuneSdk(): void {
     correctErrorStacks();
     // A test runner has hooks of its own, and a program with the Automation API has no engine yet.
-    if (!hasEngine()) return;
-    skipTraces();
-    quietShutdown();
+    if (hasEngine() || findInspector() !== undefined) skipTraces();
+    if (hasEngine()) quietShutdown();
 }

@@ -164,6 +164,16 @@ describe.each([peerDependencies["@pulumi/pulumi"].replace("^", ""), "latest"])("
         expect(output).not.toMatch(/timeout/i);
     });
 
+    test("an app that takes its site's server gets the site's checks", () => {
+        appendFileSync(
+            program,
+            `const {server} = new mesos.MarathonService("marathon", {site, hosts: [mesos1]});
+            new mesos.MarathonApp("web", {server, definition: {id: "/web", cmd: "serve", cpus: 1, mem: 64_000}});`,
+        );
+        for (const verb of ["check", "preview"])
+            expect(shell(`! npx pulumi-mesos ${verb}`)).toMatch(/error APP_\w+ at MarathonApp "web"/);
+    });
+
     test("the loader keeps the lines of errors, and functions can still be serialized", () => {
         appendFileSync(
             program,
