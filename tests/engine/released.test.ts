@@ -120,8 +120,10 @@ describe.each(folders)("%s", (folder) => {
         const moved = folder === "c46d03b/lab" ? /^delete (builds\.|firewall-bm6$)/ : undefined;
         expect(changes.filter((change) => !/^(create|update|read) /.test(change) && !moved?.test(change))).toEqual([]);
         expect(text).not.toMatch(/: drains/);
-        // Our own apps restart for a new version of their program, which the digest names.
-        expect(text).not.toMatch(/: restarts \d+ tasks?: (?!env\.\w+_SHA256$)/m);
+        // Our own apps restart for a new version of their program, which the digest names. The build store also gets new settings.
+        expect(text.replace(/, env\.MESOS_BUILDS_STORE|env\.MESOS_BUILDS_STORE, /, "")).not.toMatch(
+            /: restarts \d+ tasks?: (?!env\.\w+_SHA256$)/m,
+        );
     });
 });
 
