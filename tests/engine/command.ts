@@ -32,15 +32,20 @@ export class Command {
     public readonly ended: Promise<Outcome>;
     public text = "";
 
-    /** @param launcher a command that starts it */
+    /**
+     * @param launcher a command that starts it
+     * @param checkout whose command runs. @default - this one
+     */
     public constructor(
         args: readonly string[],
         cwd: string,
         env: NodeJS.ProcessEnv,
         stack = "test",
         launcher: readonly string[] = [],
+        checkout?: string,
     ) {
-        const words = [...launcher, process.execPath, COMMAND_FILE, ...args, "-s", stack];
+        const file = checkout === undefined ? COMMAND_FILE : join(checkout, "cli", "pulumi-mesos.mjs");
+        const words = [...launcher, process.execPath, file, ...args, "-s", stack];
         const [program = "", ...rest] = words;
         const child = spawn(program, rest, {
             cwd,

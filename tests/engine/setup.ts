@@ -26,7 +26,7 @@ console.log(JSON.stringify({ pulumi, env: Object.fromEntries(more), previewEnv: 
 
 export default async function setup(): Promise<void> {
     const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-engine-"));
-    await bundleFakes(dir, ["plugin", "openstackPlugin", "services", "warm"]);
+    await bundleFakes(dir, ["plugin", "openstackPlugin", "services", "siteNetwork", "warm"]);
     const begun = join(dir, "begun");
     mkdirSync(join(begun, "state"), { recursive: true });
     const backend = { PULUMI_BACKEND_URL: `file://${join(begun, "state")}` };

@@ -212,10 +212,7 @@ describe("a server of three is lost for good", () => {
         await lab("power-cut", METRONOME_HOST);
         await expectReplaced(METRONOME_HOST);
         const answer = await siteFetch(`https://${addressOf(site.servers[2] ?? "")}:${METRONOME_PORT}/v1/jobs`);
-        expect(((await answer.json()) as { id: string }[]).map(({ id }) => id).sort()).toEqual([
-            "e2e-always",
-            "e2e-sometimes",
-        ]);
+        expect(((await answer.json()) as { id: string }[]).map(({ id }) => id)).toEqual(["e2e-always"]);
         await site.expectConverged();
     });
 });

@@ -260,7 +260,7 @@ const SLOW_JOURNEYS = [
     "mixedSystems",
     "powerCuts",
     "lostData",
-    "badDays",
+    "weeks",
     "monitoring",
     "onCall",
     "delivery",

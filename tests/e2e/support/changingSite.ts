@@ -5,7 +5,7 @@ import { healthy } from "./site";
 import { siteFetch } from "./siteFetch";
 import { pulumi, type Site, up } from "./stack";
 import { eventually, pause } from "./steps";
-import { declareServices, MARATHON_PORT, marathonPassword, removeDefinition, write } from "./work";
+import { declareServices, MARATHON_PORT, marathonPassword, write } from "./work";
 
 /** The consents that replacing a server needs while it is down. */
 export const consentToReplace = (lost: string) => ({ PULUMI_MESOS_CONFIRM: `lab:outage:zookeeper,lab:forget:${lost}` });
@@ -53,20 +53,17 @@ export class ChangingSite {
     public readonly servers: string[] = [...QUORUM];
     public readonly agents: string[] = [...AGENTS];
     public settings = {
-        gcDelayHours: 168,
         maxCompletedFrameworks: 50,
-        secretsGeneration: 1,
         version: "v1",
-        hasJob: true,
     };
     private readonly ids = new Map<string, number>(QUORUM.map((host, index) => [host, index + 1]));
     private lastNumber = HOSTS.length;
     private rows = "";
 
     /** Makes another host of the lab. */
-    public async addHost(...options: string[]): Promise<string> {
+    private async addHost(): Promise<string> {
         const host = `${PREFIX}${(this.lastNumber += 1)}`;
-        await lab("add", host, ...options);
+        await lab("add", host);
         return host;
     }
 
@@ -77,7 +74,7 @@ export class ChangingSite {
         site.hosts = Object.fromEntries([...servers.map(entryOf), ...agents.map(entryOf)]);
         site.zookeeper.members = Object.fromEntries(servers.map((host) => [host, ids.get(host) ?? 0]));
         site.zookeeper["retiredIds"] = [...ids].filter(([host]) => !servers.includes(host)).map(([, id]) => id);
-        const { maxCompletedFrameworks, gcDelayHours, secretsGeneration } = settings;
+        const { maxCompletedFrameworks } = settings;
         // Lost agents are noticed within seconds.
         Object.assign(site.masters, {
             members: servers,
@@ -85,11 +82,9 @@ export class ChangingSite {
             agentPingTimeoutSec: 5,
             maxAgentPingTimeouts: 4,
         });
-        for (const pool of Object.values(site.pools)) pool["gcDelayHours"] = gcDelayHours;
         Object.assign(site.pools["build"] ?? {}, { hosts: agents.filter((host) => host !== VOLUME_HOST) });
         Object.assign(site["marathon"] as object, { members: servers.slice(0, 2) });
         Object.assign(site["metronome"] as object, { members: servers.slice(2) });
-        if (secretsGeneration > 1) site["secrets"] = { generations: { "principal-agent": secretsGeneration } };
     }
 
     public declare(changes: Partial<ChangingSite["settings"]> = {}): void {
@@ -97,8 +92,6 @@ export class ChangingSite {
         write("apps", "web", web(this.settings.version));
         write("apps", "db", database);
         write("jobs", "always", job("e2e-always"));
-        if (this.settings.hasJob) write("jobs", "sometimes", job("e2e-sometimes"));
-        else removeDefinition("jobs", "sometimes");
         declareServices({ timeoutSec: 120 }, (site) => this.describeSite(site));
     }
 
