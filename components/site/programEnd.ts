@@ -6,6 +6,7 @@
  */
 import * as pulumi from "@pulumi/pulumi";
 import { hasEngine } from "../shared/ownState";
+import { readSdkStore } from "../shared/sdkStore";
 import { findInspector } from "./inspector";
 
 /** A test runner or a user of the Automation API keeps its process busy, so there a pause counts as the end. */
@@ -19,8 +20,7 @@ let wasIdle = false;
 process.prependListener("beforeExit", () => {
     wasIdle = true;
     const [stuck] = unfinished;
-    // Without a monitor, the engine has ended the run.
-    if (waiting.size === 0 && stuck !== undefined && !pulumi.log.hasErrors() && pulumi.runtime.hasMonitor()) {
+    if (waiting.size === 0 && stuck !== undefined && !pulumi.log.hasErrors() && !readSdkStore().terminated) {
         unfinished.clear();
         // Otherwise the engine would take the resources for removed.
         throw new pulumi.RunError(stuck.message);

@@ -1,12 +1,7 @@
 /** A site's error in a unit test. */
-import * as state from "@pulumi/pulumi/runtime/state";
 import { hasEngine } from "../shared/ownState";
+import { readSdkStore } from "../shared/sdkStore";
 import { findInspector } from "./inspector";
-
-/** `rpcDone` is the chain of requests for which `pulumi.runtime.disconnect()` waits. The SDK's types leave it out. */
-interface State {
-    getStore(): { readonly settings: { rpcDone: Promise<unknown> } };
-}
 
 /**
  * Under mocks, nothing ends a program after an error: each promise that waits for the site would report it, and `disconnect()` would
@@ -18,7 +13,7 @@ interface State {
  */
 export function failOnceUnderMocks<T>(site: Promise<T>): Promise<T> {
     if (hasEngine() || findInspector() !== undefined) return site;
-    const { settings } = (state as unknown as State).getStore();
+    const { settings } = readSdkStore();
     settings.rpcDone = Promise.all([settings.rpcDone, site]);
     return site.catch(() => new Promise<never>(() => undefined));
 }
