@@ -7,6 +7,7 @@ import { listServices } from "../../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../../site/plan/types";
 import { hasPlaceholder } from "../../../site/unknownValues";
 import { planLocation, type StackLocation } from "../../../stack/location";
+import { inspectProgram } from "../../../stack/program/inspect";
 import type { PulumiStack } from "../../../stack/pulumiStack";
 import { readFiles, runOnEach } from "../../rescue/hosts";
 import { listRecordedHosts } from "../place/move";
@@ -46,19 +47,22 @@ export async function requireIdleHosts(
     });
 }
 
-/** Before an `up` of a rehearsal: an edit of its file may have brought in one of the original's hosts. */
+/** Before an `up` of a rehearsal: an edit of its file or program may have brought in one of the original's hosts. */
 export async function admitNewHosts(location: StackLocation, stack: Pick<PulumiStack, "exportState">): Promise<void> {
-    // Large stack files take a while to plan.
+    // Large sites take a while to plan. A program's rehearsal is marked in the stack file too.
     if (!existsSync(location.file) || !readFileSync(location.file, "utf8").includes("rehearsal")) return;
-    const result = planLocation(location);
-    // The program reports the issues.
-    if ("issues" in result || result.site.rehearsal === undefined) return;
-    const recorded = listRecordedHosts((await stack.exportState())?.resources ?? []);
-    const known = new Set(recorded.flatMap(({ addresses }) => addresses));
-    const consent = (host: string): string => consentTo(result.site.cluster, "move", host);
-    await requireIdleHosts(
-        result.plan,
-        ({ host, connection }) => known.has(connection.address) || readVariableConsents().includes(consent(host)),
-        (host) => `use an empty one; if it is the copy's own, run with ${CONSENT_VARIABLE}=${consent(host)}`,
-    );
+    const { sites } = await inspectProgram(location);
+    for (const site of [location, ...sites.map((recorded) => ({ ...location, recorded }))]) {
+        const result = planLocation(site);
+        // The run reports the issues.
+        if ("issues" in result || result.site.rehearsal === undefined) continue;
+        const recorded = listRecordedHosts((await stack.exportState())?.resources ?? []);
+        const known = new Set(recorded.flatMap(({ addresses }) => addresses));
+        const consent = (host: string): string => consentTo(result.site.cluster, "move", host);
+        await requireIdleHosts(
+            result.plan,
+            ({ host, connection }) => known.has(connection.address) || readVariableConsents().includes(consent(host)),
+            (host) => `use an empty one; if it is the copy's own, run with ${CONSENT_VARIABLE}=${consent(host)}`,
+        );
+    }
 }

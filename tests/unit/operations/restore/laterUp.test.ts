@@ -6,12 +6,14 @@ import { readFiles } from "../../../../operations/rescue/hosts";
 import { admitNewHosts } from "../../../../operations/restore/rehearsal/idleHosts";
 import { planSite } from "../../../../site";
 import { listServices } from "../../../../site/plan/services";
+import { inspectProgram } from "../../../../stack/program/inspect";
 import { changed, planOf, type Tree } from "../../site/sites";
 
 jest.mock("../../../../operations/rescue/hosts", () => ({
     ...jest.requireActual<object>("../../../../operations/rescue/hosts"),
     readFiles: jest.fn(),
 }));
+jest.mock("../../../../stack/program/inspect", () => ({ inspectProgram: jest.fn() }));
 
 const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-rehearsal-"));
 const location = { stack: "drill", folder, file: join(folder, "Pulumi.drill.yaml") };
@@ -45,11 +47,14 @@ describe("a host at a new address", () => {
         "pools work hosts": ["bm[4-7]"],
     });
 
-    function admit(site: Tree): Promise<void> {
+    function admit(site: Tree, form: "file" | "program" = "file"): Promise<void> {
         jest.mocked(readFiles).mockImplementation(({ connection }, [path = ""]) =>
             Promise.resolve(connection.address === SPARE ? {} : { [path]: "" }),
         );
-        writeFileSync(location.file, JSON.stringify({ config: { "pulumi-mesos:site": site } }));
+        const sites = form === "file" ? [] : [{ cluster, config: site, secrets: {}, resources: [] }];
+        jest.mocked(inspectProgram).mockResolvedValue({ sites });
+        const config = form === "file" ? { "pulumi-mesos:site": site } : { "pulumi-mesos:rehearsal": {} };
+        writeFileSync(location.file, JSON.stringify({ config }));
         return admitNewHosts(location, { exportState: () => Promise.resolve({ text: "", resources }) });
     }
 
@@ -62,6 +67,10 @@ describe("a host at a new address", () => {
         await expect(admit(site)).rejects.toThrow(new RegExp(`bm7 is not a spare host[^]*=${cluster}:move:bm7$`));
         process.env["PULUMI_MESOS_CONFIRM"] = `${cluster}:move:bm7`;
         await expect(admit(site)).resolves.toBeUndefined();
+    });
+
+    test("is refused in a program too", async () => {
+        await expect(admit(copy(withHost("10.9.9.1")), "program")).rejects.toThrow("bm7 is not a spare host");
     });
 
     test("is not checked in a real site", async () => {
