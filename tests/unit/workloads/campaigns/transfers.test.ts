@@ -45,7 +45,8 @@ test.each([
 });
 
 test("half a result leaves nothing", async () => {
-    const body = new PassThrough();
+    // A request emits no error before it has a listener.
+    const body = new PassThrough().on("error", () => undefined);
     const answer = put("a.out", 2, body);
     body.write("x");
     await until(() => readdirSync(inbox("put")).length > 0);
