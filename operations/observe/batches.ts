@@ -17,10 +17,10 @@ export interface Batch extends Pick<ReportedWork, "kind" | "name" | "url" | "des
     readonly client: BatchClient;
 }
 
-const listBatches = ({ site, plan }: ValidSite): ReportedWork[] =>
+const listBatches = ({ site, plan }: Pick<ValidSite, "site" | "plan">): ReportedWork[] =>
     listReportedWork(site, plan).filter(({ tokenSecret }) => tokenSecret !== undefined);
 
-export const matchBatches = (site: ValidSite, query: string): ReportedWork[] =>
+export const matchBatches = (site: Pick<ValidSite, "site" | "plan">, query: string): ReportedWork[] =>
     listBatches(site).filter((work) => work.name === query || fullNameOf(work) === query);
 
 /**
