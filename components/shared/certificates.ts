@@ -17,8 +17,8 @@ import { findScope, scopedName } from "./scope";
 import { hostConnection } from "./serviceHost";
 
 /** The certificates that `adopt` has read from the hosts, by server. They decide which resources the program registers. */
-function readAdoptedCertificates(key: string): AdoptedCertificates {
-    return JSON.parse(readStackValue(key) ?? "{}") as AdoptedCertificates;
+export function readAdoptedCertificates(site: string | undefined): AdoptedCertificates {
+    return JSON.parse(readStackValue(findSiteKey(site, adoptedCertificatesKey)) ?? "{}") as AdoptedCertificates;
 }
 
 /** The site's own certificate authority, and the certificate of each server on each host. */
@@ -56,7 +56,7 @@ export class SiteCertificates extends pulumi.ComponentResource {
 
         const { certificate, key } = authority;
         const signingArgs = { organisation: authorityArgs.organisation, authority: { certificate, key } };
-        const adopted = readAdoptedCertificates(adoptedKey);
+        const adopted = readAdoptedCertificates(site);
         const values = new Map([[authoritiesValue, this.trusted]]);
         for (const { name: server, namedHost: host, ...args } of plan.servers) {
             const namedHost = host && { ...host, connection: hostConnection(host, { hosts }) };

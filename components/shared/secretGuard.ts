@@ -8,7 +8,9 @@ import { fillSecrets, type HostSpec } from "../../site";
 import { listRecordedServices } from "../../site/change/hostRename";
 import { isExampleAddress } from "../../site/checks/placeholders";
 import { localName } from "../../site/deployed/place";
+import { privateKeySecret } from "../../site/plan/certificates";
 import { hasPlaceholder } from "../../site/unknownValues";
+import { readAdoptedCertificates } from "./certificates";
 import { exportOwnState, hasEngine, readOwnResources } from "./ownState";
 import type { PlannedRun } from "./packageGuard";
 import { findScope, selectResources } from "./scope";
@@ -16,6 +18,7 @@ import type { GivenSecrets } from "./stackConfig";
 import type { VolumeCheck } from "./volumeGuard";
 
 const SECRET_TYPE = "mesos:index:GeneratedSecret";
+const CERTIFICATE_TYPE = "mesos:index:Certificate";
 /** Has the form of a generated secret, and is on no host. */
 const NEW_SECRET = "aSecretThatThisRunWouldGenerate0";
 
@@ -33,15 +36,25 @@ function listNewServers({ plan, recorded }: PlannedRun): HostSpec[] {
     );
 }
 
-/** @returns the secrets that earlier runs have generated, by name; undefined if the state cannot be decrypted */
+/**
+ * The secrets that earlier runs have generated, and the servers' private keys, which are ZooKeeper's only secrets.
+ *
+ * @returns them by name; undefined if the state cannot be decrypted
+ */
 function readGenerated({ recorded }: PlannedRun, owner: pulumi.Resource | undefined): Map<string, string> | undefined {
-    const state = recorded.some(({ type }) => type === SECRET_TYPE) ? exportOwnState("--show-secrets") : [];
+    const hasSecrets = recorded.some(({ type }) => type === SECRET_TYPE || type === CERTIFICATE_TYPE);
+    const state = hasSecrets ? exportOwnState("--show-secrets") : [];
     if (state instanceof Error) return undefined;
-    return new Map(
-        selectResources(findScope(owner), state)
-            .filter(({ type }) => type === SECRET_TYPE)
-            .map((secret) => [localName(secret), asString(secret.outputs?.["value"])]),
-    );
+    const scope = findScope(owner);
+    const values = new Map<string, string>();
+    for (const resource of selectResources(scope, state)) {
+        const { type, outputs = {} } = resource;
+        if (type === SECRET_TYPE) values.set(localName(resource), asString(outputs["value"]));
+        if (type === CERTIFICATE_TYPE) values.set(privateKeySecret(localName(resource)), asString(outputs["key"]));
+    }
+    for (const [server, adopted] of Object.entries(readAdoptedCertificates(scope?.name)))
+        values.set(privateKeySecret(server), adopted.key);
+    return values;
 }
 
 function fillFiles({ files }: HostSpec, readSecret: (name: string) => string): HostSpec["files"] {

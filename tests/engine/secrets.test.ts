@@ -1,6 +1,9 @@
 /** Generated secrets are made anew: what a preview says, in which order hosts change over, and how a run that has stopped continues. */
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { parseExport } from "../../clients/pulumiState";
+import { asString } from "../../common/json";
+import { localName } from "../../site/deployed/place";
 import { LAB, labWith, readLabSecrets, type Site, Stack } from "./stack";
 
 const MASTERS = ["converge masters bm1", "converge masters bm3", "converge masters bm2"];
@@ -63,7 +66,21 @@ test("the executors' key alone drains the agents; together with the agents' own 
     expect(drains.sort()).toEqual(["drain S-bm4", "drain S-bm5", "drain S-bm6"]);
 });
 
-test("another stack that declares the running site changes no host, whether or not it has generated secrets", () => {
+/** The settings that `adopt` would make for the running site, as NAME=VALUE. */
+function listAdopted(): string[] {
+    const resources = parseExport(stack.pulumi("stack", "export", "-s", "test", "--show-secrets").text);
+    const select = (type: string) =>
+        resources
+            .filter((one) => one.type === `mesos:index:${type}`)
+            .map((one) => [localName(one), one.outputs ?? {}] as const);
+    const certificates = select("Certificate").map(([name, { certificate, key }]) => [name, { certificate, key }]);
+    return [
+        ...select("GeneratedSecret").map(([name, { value }]) => `${name}=${asString(value)}`),
+        `adopted-certificates=${JSON.stringify(Object.fromEntries(certificates))}`,
+    ];
+}
+
+test("another stack that declares the running site changes no host until it has adopted the secrets", () => {
     const other = new Stack(LAB);
     try {
         other.deploy("--target", "**SiteSecrets**");
@@ -75,6 +92,8 @@ test("another stack that declares the running site changes no host, whether or n
         rmSync(join(other.dir, "state", ".pulumi", "stacks"), { recursive: true });
         other.pulumi("stack", "init", "test");
         expect(other.preview()).toEqual({ ok: false, text: expect.stringContaining(refusal) as string });
+        other.pulumi("config", "set-all", "-s", "test", ...listAdopted().flatMap((setting) => ["--secret", setting]));
+        expect(other.preview()).toMatchObject({ ok: true });
     } finally {
         other.remove();
     }
