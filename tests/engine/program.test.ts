@@ -95,13 +95,6 @@ test("a campaign in a file of its own gets free ports, and the verbs find them i
     expect(text).toContain(`:${new URL(page).port}/ cannot be reached`);
 });
 
-test("an app that crashes is rolled back, and that is the only error", async () => {
-    site.declare({ env: { TEST_CRASHES: "" } }, { campaigns: ["campaigns"] });
-    const { text } = await site.run("up", "-s", "test", "--yes", "--skip-preview");
-    expect(text).toContain("rolled back to the previous version");
-    expect(text).not.toContain("waits for a resource that waits for it");
-});
-
 test("the steps that init prints give a team's stack a project of its own, and Marathon's password", async () => {
     const advice = await site.succeed("init", "team", "--apps-of", "test");
     expect(advice).toContain("team needs its own project");

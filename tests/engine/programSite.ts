@@ -71,11 +71,8 @@ export class ProgramSite {
     private marathonUrl = "";
     public env: NodeJS.ProcessEnv = {};
 
-    /** @param changes of the production, and the name and variables of the app */
-    public declare(
-        { app = "web", env, ...changes }: Readonly<Record<string, unknown>> = {},
-        workloads: object = {},
-    ): void {
+    /** @param changes of the production, and the name of the app's resource */
+    public declare({ app = "web", ...changes }: Readonly<Record<string, unknown>> = {}, workloads: object = {}): void {
         const mc = {
             host: "w1",
             statusPort: this.ports.campaign,
@@ -102,8 +99,8 @@ export class ProgramSite {
             new mesos.MesosMasters("masters", { site, hosts: [m2], port: ${this.ports.master} });
             const resources = { cpus: 4, memMiB: 4096, diskMiB: 8192, ports: ["2000-2010"] };
             new mesos.AgentPool("batch", { site, hosts: [w1], port: ${this.ports.agent}, resources });
-            const { server } = new mesos.MarathonService("marathon", { site, existing: ${JSON.stringify(existing)}${env ? ", timeoutSec: 3" : ""} });
-            const definition = { id: "/shop/web", cmd: "serve", cpus: 0.1, mem: 32, env: ${JSON.stringify(env)} };
+            const { server } = new mesos.MarathonService("marathon", { site, existing: ${JSON.stringify(existing)} });
+            const definition = { id: "/shop/web", cmd: "serve", cpus: 0.1, mem: 32 };
             new mesos.MarathonApp(${JSON.stringify(app)}, { server, definition });
             Object.assign(exports, site.outputs);`);
     }

@@ -129,6 +129,19 @@ describe("in a program", () => {
         expectRefusal(stack.preview(), "the app /shop/db is removed or renamed", VOLUME);
     });
 
+    test("an app that crashes is rolled back, and that is the only error", () => {
+        const useWeb = (labels: object): void =>
+            useApps(`${db} Object.assign(exports, site.outputs);
+                const definition = { id: "/front", ...task, labels: ${JSON.stringify(labels)} };
+                new mesos.MarathonApp("front", { server: site.marathon, definition, timeoutSec: 3 });`);
+        useWeb({});
+        stack.deploy();
+        useWeb({ TEST_CRASHES: "yes" });
+        const { text } = stack.up();
+        expect(text).toContain("rolled back to the previous version");
+        expect(text).not.toContain("waits for a resource that waits for it");
+    });
+
     test("apps that wait for each other end the run with an error", () => {
         useApps(
             `${db} const a = app("a", { id: "/a", ...task, dependencies: ["/b"] }); app("b", { id: "/b", ...task }, { dependsOn: a });`,
