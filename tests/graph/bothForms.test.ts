@@ -6,6 +6,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { RunError } from "@pulumi/pulumi";
 import fc from "fast-check";
 import * as mesos from "../../api";
 import { isObject } from "../../common/json";
@@ -57,8 +58,8 @@ async function observe(registering: Promise<Registered[]>): Promise<Outcome> {
     try {
         return { resources: describeInputs(await registering) };
     } catch (error) {
-        const errors = (error as Error).message.match(/(?<=^error )[A-Z_]+/gm);
-        if (errors === null) throw error;
+        if (!RunError.isInstance(error)) throw error;
+        const errors = error.message.match(/(?<=^error )[A-Z_]+/gm) ?? [error.message];
         return { errors: [...new Set(errors)].sort() };
     }
 }
@@ -111,7 +112,10 @@ describe("generated sites", () => {
         "pools work": poolSamples,
         masters: masterSamples,
         zookeeper: zookeeperSamples,
-    }).flatMap(([section, all]) => all.map((sample) => ({ section, sample })));
+    })
+        .flatMap(([section, all]) => all.map((sample) => ({ section, sample })))
+        // These name hosts of another site. A program passes objects, so it cannot make that mistake.
+        .filter(({ sample }) => !/^(members|hosts)\b/.test(sample.field));
     const sites = fc.record({
         changes: fc.subarray(sections),
         fields: fc.shuffledSubarray(samples, { maxLength: 2 }),

@@ -136,7 +136,7 @@ export function declareAsProgram(
     const ofJobs = metronome && new mesos.MetronomeService("metronome", toArgs(metronome)).server;
     const taken = new Set<string>();
     for (const { schedules = [], ...definition } of [...apps.definitions, ...jobs.definitions]) {
-        const id = String(definition["id"]).replace(/^\//, "");
+        const id = String(definition["id"]).replace(/^\/(?=.)/, "");
         const resource = taken.has(id) ? `${id}-${taken.size}` : id;
         taken.add(resource);
         if ("run" in definition) {
