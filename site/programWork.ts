@@ -177,7 +177,7 @@ export class ProgramDefinitions {
 
     /**
      * @param state the site's part of it. @default - nothing is deployed
-     * @param inFiles take the place of those that have moved there since the program deployed them. @default - none
+     * @param inFiles the definitions in files; each replaces a deployed resource of the program with its id. @default - none
      */
     public constructor(
         private readonly work: ProgramWork = [],

@@ -49,7 +49,7 @@ export function listDeclaredIds(work: WorkPlan): WorkIds {
     return { apps: idsOf("app"), pods: idsOf("pod"), jobs: listJobs(work).map(({ name }) => name) };
 }
 
-/** Those of a program's own resources, also on a server that others run, where nothing in the state ties them to a site. */
+/** The ids of a program's own apps and jobs, also on a server that others run, where nothing in the state ties them to a site. */
 export const listProgramIds = ({ recorded }: Pick<ValidSite, "recorded">): string[] =>
     (recorded?.resources ?? []).filter((resource) => isWork(resource) && !isFileWork(resource)).map(recordedId);
 

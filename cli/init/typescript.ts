@@ -21,7 +21,6 @@ const tools = {
     esbuild: "^0.28.2",
     jest: "^30.2.0",
     "ts-jest": "^29.4.5",
-
     typescript: "^5.9.3",
 };
 

@@ -39,7 +39,7 @@ function listNewServers({ plan, recorded }: PlannedRun): HostSpec[] {
 /**
  * The secrets that earlier runs have generated, and the servers' private keys, which are ZooKeeper's only secrets.
  *
- * @returns them by name; undefined if the state cannot be decrypted
+ * @returns the values by name; undefined if the state cannot be decrypted
  */
 function readGenerated({ recorded }: PlannedRun, owner: pulumi.Resource | undefined): Map<string, string> | undefined {
     const hasSecrets = recorded.some(({ type }) => type === SECRET_TYPE || type === CERTIFICATE_TYPE);

@@ -31,7 +31,7 @@ export interface ProgramKnowledge {
 export interface Inspection {
     /** Without the site of the stack file. */
     readonly sites: readonly RecordedSite[];
-    /** The program's work on that one. @default - none */
+    /** The program's work on the site of the stack file. @default - none */
     readonly work?: ProgramWork;
     /** @default - the program has run to its end */
     readonly failure?: string;
