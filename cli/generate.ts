@@ -7,7 +7,7 @@ import { renderCommandReference } from "./reference";
 import { createTree } from "./tree";
 
 async function main(): Promise<void> {
-    const { generateFiles } = await import("./site/cli");
+    const { generateFiles } = await import("./site/command");
     process.exitCode = generateFiles(renderCommandReference(createTree()), process.argv.includes("--check"));
 }
 

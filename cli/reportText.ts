@@ -4,7 +4,7 @@ import { stripVTControlCharacters } from "node:util";
 import { alignColumns } from "../common/wording";
 import { wrapText } from "../common/wrapping";
 import type { Block, Spans } from "../operations/report/pageBlocks";
-import type { Report } from "../operations/report/report";
+import type { ChangeReport } from "../operations/report/report";
 import { renderMarkdown, renderReportPage } from "../operations/report/reportPage";
 import { hasColors } from "./commandLine";
 
@@ -92,7 +92,7 @@ function write(file: string, text: string): void {
 
 /** Writes a report to the files that the options name, or else to standard output, unless it becomes a comment. */
 export function printReport(
-    report: Report,
+    report: ChangeReport,
     { json, markdown, comment }: { readonly json?: string; readonly markdown?: string; readonly comment?: boolean },
     maxBytes?: number,
 ): void {

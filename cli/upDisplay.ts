@@ -7,7 +7,7 @@ import { listRollbacks, quoteFailedTask } from "../operations/diagnose/rollback"
 import { connectServers, openSite } from "../operations/observe/connect";
 import { listPages } from "../operations/observe/status/pages";
 import { gatherReport } from "../operations/report/gatherReport";
-import type { Report } from "../operations/report/report";
+import type { ChangeReport } from "../operations/report/report";
 import { renderReportPage, renderShortPage } from "../operations/report/reportPage";
 import type { Rollback } from "../provider/rolledBack";
 import type { RunEnd, UpDisplay } from "../stack/deploy/display";
@@ -54,7 +54,7 @@ async function adviseAfterFailure(location: StackLocation, { resources }: RunEnd
     return `${quotes}${wrapLines(subject)}\nCorrect the definition, then run: ${up}\n`;
 }
 
-function readReport(events: readonly EngineEvent[], { folder }: StackLocation): Promise<Report> {
+function readReport(events: readonly EngineEvent[], { folder }: StackLocation): Promise<ChangeReport> {
     // A pipeline has the warnings about single resources in its log. Here, nothing else shows them.
     const messages = events.flatMap(({ diagnosticEvent: one }) =>
         one?.severity === "warning" ? readMessage(one) : [],
@@ -62,7 +62,7 @@ function readReport(events: readonly EngineEvent[], { folder }: StackLocation): 
     return gatherReport({ ...readPreview(events), warnings: [...new Set(messages)] }, folder, undefined);
 }
 
-const printWhole = (report: Report): void =>
+const printWhole = (report: ChangeReport): void =>
     void process.stdout.write(`${renderText(renderReportPage(report, Infinity))}\n`);
 
 export function createUpDisplay(location: StackLocation): UpDisplay {

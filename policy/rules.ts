@@ -2,8 +2,8 @@
  * The rules of the policy pack, as pure functions of the resources that are about to be created. The defaults of their settings are
  * in index.ts; a site changes them with `--policy-pack-config FILE`.
  */
-import { roundAmount } from "../clients/mesos/amounts";
-import { sum } from "../clients/placement/amounts";
+import { roundAmount } from "../definitions/mesos/amounts";
+import { sum } from "../definitions/placement/amounts";
 import { escapePattern } from "../common/formats/pattern";
 import { groupBy } from "../common/groupBy";
 import { asString, asObject, objectsIn } from "../common/json";

@@ -1,7 +1,7 @@
 /** Finds and reads the files of apps and jobs. A definition that is overlooked is removed from its server, so none is skipped silently. */
 import { readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { basename, extname, join, resolve } from "node:path";
-import type { SourceFile } from "../clients/definitions/files";
+import type { SourceFile } from "../definitions/files";
 import { type Issue, makeIssue } from "../common/issue";
 import { findSizeFault } from "../common/source/sourceFile";
 import { decodeText } from "../common/source/text";

@@ -1,7 +1,7 @@
 /** Reads a stack file. */
 import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
-import { stableText } from "../clients/definitions/compare";
+import { stableText } from "../definitions/compare";
 import { findPulumiProject, readProjectDefaults } from "../clients/pulumiProject";
 import { type Issue, makeIssue } from "../common/issue";
 import { asObject, isObject, type Json, type JsonObject } from "../common/json";

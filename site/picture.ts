@@ -1,5 +1,5 @@
 /** Draws a site as a Mermaid flowchart. */
-import { roundAmount } from "../clients/mesos/amounts";
+import { roundAmount } from "../definitions/mesos/amounts";
 import type { HostSpec, SitePlan } from "./plan/types";
 
 /** Larger pools are drawn as a single box. */

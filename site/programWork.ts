@@ -2,9 +2,9 @@
  * The apps, jobs, quotas and other work that a program declares as resources on its site. The planner takes them beside the work in the
  * site's files, so both get the same checks and defaults.
  */
-import type { Definition } from "../clients/definitions/files";
-import type { GroupSettings } from "../clients/marathon/definitions/group";
-import { absoluteId } from "../clients/marathon/definitions/paths";
+import type { Definition } from "../definitions/files";
+import type { GroupSettings } from "../definitions/marathon/group";
+import { absoluteId } from "../definitions/marathon/paths";
 import { isEncrypted, type RecordedResource } from "../clients/pulumiState";
 import { type Issue, makeIssue } from "../common/issue";
 import { asObject, asString, isObject, type Json, type JsonObject, UNKNOWN } from "../common/json";

@@ -1,11 +1,11 @@
 /** Replaces folders of work, such as campaigns, by entries of `workloads`, so that checks and plans know only these. */
 import { basename, extname } from "node:path";
-import type { SourceFile } from "../clients/definitions/files";
+import type { SourceFile } from "../definitions/files";
 import { type Issue, type IssueDetails, makeIssue } from "../common/issue";
 import { asObject, isObject, type Json, type JsonObject } from "../common/json";
 import { suggestName } from "../common/nearest";
 import { findJsonFault } from "../common/source/jsonSyntax";
-import { type Key, locateIssues, type Place } from "../common/source/positions";
+import { type Key, locateIssues, type SourcePlace } from "../common/source/positions";
 import { normalizeText } from "../common/source/text";
 import { YamlReader } from "../common/source/yamlReader";
 import { readFolders } from "./definitionFolders";
@@ -20,7 +20,7 @@ export interface WorkFile {
     /** Without `kind` and `name`. */
     readonly entry: JsonObject;
     /** @param keys the path of a field in the entry */
-    readonly findPlace: (keys: readonly Key[]) => Place;
+    readonly findPlace: (keys: readonly Key[]) => SourcePlace;
 }
 
 interface Findings {

@@ -1,5 +1,5 @@
 /** Apps, pods and jobs as the site declares them, to find what was never created and what differs. */
-import { changedFields } from "../clients/definitions/compare";
+import { changedFields } from "../definitions/compare";
 import {
     type App,
     classifyChange,
@@ -7,9 +7,9 @@ import {
     type MarathonFacts,
     normalizeApp,
     normalizePod,
-} from "../clients/marathon/definitions";
-import { keepScale } from "../clients/marathon/definitions/autoscaled";
-import { normalizeJob } from "../clients/metronome/definitions";
+} from "../definitions/marathon";
+import { keepScale } from "../definitions/marathon/autoscaled";
+import { normalizeJob } from "../definitions/metronome";
 import { isEncrypted } from "../clients/pulumiState";
 import { isObject, type Json, type JsonObject, UNKNOWN } from "../common/json";
 import { planSiteWork, type SitePlan, secretsIn, type WorkPlan } from "../site";

@@ -1,7 +1,7 @@
 /** The autoscaler as `up` copies it to its host: `node autoscaler.js [STACK]`, in the site's checkout. */
 import { PACKAGE_VARIABLE } from "../../common/project";
 import { locateStack } from "../../stack/location";
-import { serve } from "./cli";
+import { serve } from "./command";
 
 async function main(): Promise<never> {
     // The programs that it starts are inside the package, and find it themselves.

@@ -21,6 +21,6 @@ export type AutoscaleOptions = OptionsOf<typeof declareAutoscale>;
 
 export const autoscaleVerb = () =>
     declareAutoscale().action(async (options) => {
-        const { runAutoscale } = await import("./cli");
+        const { runAutoscale } = await import("./command");
         process.exitCode = await runAutoscale(options);
     });

@@ -53,6 +53,6 @@ export type BuildOptions = OptionsOf<typeof declareBuild>;
 
 export const buildVerb = () =>
     declareBuild().action(async (release, options) => {
-        const { runBuildVerb } = await import("./cli");
+        const { runBuildVerb } = await import("./command");
         process.exitCode = await runBuildVerb(release, options);
     });

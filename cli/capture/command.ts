@@ -2,11 +2,11 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { stringify } from "yaml";
-import { REFERENCE } from "../../clients/definitions/references";
+import { REFERENCE } from "../../definitions/references";
 import type { MarathonClient } from "../../clients/marathon/client";
-import { factsFromInfo } from "../../clients/marathon/definitions";
-import { dependenciesOf } from "../../clients/marathon/definitions/paths";
-import { dependenciesOf as listJobDependencies } from "../../clients/metronome/dependents";
+import { factsFromInfo } from "../../definitions/marathon";
+import { dependenciesOf } from "../../definitions/marathon/paths";
+import { dependenciesOf as listJobDependencies } from "../../definitions/metronome/dependents";
 import { findPulumiProject } from "../../clients/pulumiProject";
 import { firstLine, UsageError, UserError } from "../../common/errors";
 import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";

@@ -1,8 +1,8 @@
 /** The shortest definition that means the same. It needs no list of defaults: a field goes if the normal form is the same without it. */
-import { stableText } from "../../clients/definitions/compare";
-import type { Finding } from "../../clients/definitions/finding";
-import { inspectApp, inspectPod, type MarathonFacts } from "../../clients/marathon/definitions";
-import { inspectJob, normalizeSchedule } from "../../clients/metronome/definitions";
+import { stableText } from "../../definitions/compare";
+import type { Finding } from "../../definitions/finding";
+import { inspectApp, inspectPod, type MarathonFacts } from "../../definitions/marathon";
+import { inspectJob, normalizeSchedule } from "../../definitions/metronome";
 import { isObject, type Json, type JsonObject, objectsIn, omitKeys } from "../../common/json";
 
 export interface Tidied {

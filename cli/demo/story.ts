@@ -13,7 +13,7 @@ import {
     strong,
     tableBlock,
 } from "../../operations/report/pageBlocks";
-import type { Report } from "../../operations/report/report";
+import type { ChangeReport } from "../../operations/report/report";
 import { renderReportPage } from "../../operations/report/reportPage";
 import { formatIssues, planSiteWork } from "../../site";
 import { planStackFile } from "../../stack/location";
@@ -51,7 +51,7 @@ export function describeSite(): Block[] {
     ];
 }
 
-export const describeChange = (diff: readonly string[], report: Report): Block[] => [
+export const describeChange = (diff: readonly string[], report: ChangeReport): Block[] => [
     heading(2, "2. A change, before it happens"),
     paragraph("The site is now deployed, on simulated hosts. A pull request changes these values:"),
     codeBlock(diff, "diff"),
@@ -61,7 +61,7 @@ export const describeChange = (diff: readonly string[], report: Report): Block[]
     ),
 ];
 
-export const describeRefusal = (diff: readonly string[], { errors }: Pick<Report, "errors">): Block[] => [
+export const describeRefusal = (diff: readonly string[], { errors }: Pick<ChangeReport, "errors">): Block[] => [
     heading(2, "3. A change that is refused"),
     paragraph("Another one would remove two of the three masters at once:"),
     codeBlock(diff, "diff"),

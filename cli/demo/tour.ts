@@ -5,7 +5,7 @@ import { pathToFileURL } from "node:url";
 import { importModule } from "../../common/importModule";
 import type { Block } from "../../operations/report/pageBlocks";
 import { renderHtml } from "../../operations/report/renderHtml";
-import { createReport, type Report } from "../../operations/report/report";
+import { createReport, type ChangeReport } from "../../operations/report/report";
 import { runPreview } from "../../stack/preview/runPreview";
 import { renderText } from "../reportText";
 import { refusedEdits, rollingEdits, withEdits } from "./edits";
@@ -45,7 +45,7 @@ export async function runTour(folder: string, html: string | undefined): Promise
     await runEngine(project, ["stack", "init"]);
     process.stderr.write("deploying it on simulated hosts …\n\n");
     await runEngine(project, ["up", "--yes", "--skip-preview", "--suppress-outputs"]);
-    const preview = async (): Promise<Report> =>
+    const preview = async (): Promise<ChangeReport> =>
         createReport(await runPreview({ stack: EXAMPLE_STACK, folder: project, look: "no", isQuiet: true }));
     const change = await withEdits(project, rollingEdits, preview);
     show(describeChange(change.diff, change.result));

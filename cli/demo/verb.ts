@@ -26,6 +26,6 @@ export type DemoOptions = OptionsOf<typeof declareDemo>;
 
 export const demoVerb = () =>
     declareDemo().action(async (options) => {
-        const { runDemo } = await import("./cli");
+        const { runDemo } = await import("./command");
         process.exitCode = await runDemo(options);
     });

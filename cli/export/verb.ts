@@ -26,7 +26,7 @@ export const exportVerb = () =>
         exitStatuses,
     }).addCommand(
         declareAnsible().action(async (folder, options) => {
-            const { exportAnsible } = await import("./cli");
+            const { exportAnsible } = await import("./command");
             await exportAnsible(folder, options);
         }),
     );

@@ -83,6 +83,6 @@ export type InitOptions = OptionsOf<typeof declareInit>;
 
 export const initVerb = () =>
     declareInit().action(async (name, options) => {
-        const { initSite } = await import("./cli");
+        const { initSite } = await import("./command");
         await initSite(name, options);
     });

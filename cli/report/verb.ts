@@ -52,6 +52,6 @@ export type ReportOptions = OptionsOf<typeof declareReport>;
 
 export const reportVerb = () =>
     declareReport().action(async (options) => {
-        const { writeReport } = await import("./cli");
+        const { writeReport } = await import("./command");
         process.exitCode = await writeReport(options);
     });

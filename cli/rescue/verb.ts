@@ -3,7 +3,7 @@ import { Option } from "@commander-js/extra-typings";
 import type { RescueOptions } from "../../operations/rescue/call";
 import { changesStack, type FindChange } from "../siteChange";
 import { clusterOption, collect, type ExitStatuses, stackVerb } from "../verb";
-import type { RescueCommand } from "./cli";
+import type { RescueCommand } from "./command";
 
 const LOCATION = "a folder, ssh://user@host/folder or s3://bucket/folder; default: backup.to in the stack file";
 
@@ -58,7 +58,7 @@ function declareVerb(command: RescueCommand, { summary, description, options, ex
     });
     for (const option of options) verb.addOption(option);
     return verb.action(async (values: RescueOptions) => {
-        const { runRescue } = await import("./cli");
+        const { runRescue } = await import("./command");
         process.exitCode = await runRescue(command, values);
     });
 }

@@ -19,7 +19,7 @@ function stackFileVerb(name: "check" | "plan" | "picture", summary: string, json
         .addOption(clusterOption())
         .option("--json", json)
         .action(async (options) => {
-            const { showStackFile } = await import("./cli");
+            const { showStackFile } = await import("./command");
             process.exitCode = await showStackFile(name, options);
         });
 }

@@ -15,7 +15,7 @@ import { readStatus } from "../../operations/observe/status/readStatus";
 import { createStateReader, followState, type StateReader } from "../../operations/observe/status/stateReader";
 import { readUndeclared } from "../../operations/observe/status/undeclared";
 import { readWork } from "../../operations/observe/status/work";
-import { createReport, type Report } from "../../operations/report/report";
+import { createReport, type ChangeReport } from "../../operations/report/report";
 import { createBackupReader } from "../../operations/backup/status";
 import { keepMembers } from "../../site/plan/elastic";
 import { routeToOthers } from "../../site/plan/routes";
@@ -32,7 +32,7 @@ interface SiteReader {
 }
 
 async function findDrift(stack: string, folder: string): Promise<string[]> {
-    let report: Report;
+    let report: ChangeReport;
     try {
         report = createReport(await runPreview({ stack, folder, look: "try" }));
     } catch (error) {

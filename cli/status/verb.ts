@@ -34,6 +34,6 @@ export const statusVerb = () =>
     declareStatus().action(async (options) => {
         if (options.watch !== undefined) exitWithReader();
         const started = await withHeadStart(options);
-        const { showStatus } = await import("./cli");
+        const { showStatus } = await import("./command");
         process.exitCode = await showStatus(started);
     });

@@ -4,8 +4,8 @@ import { EventStream } from "../http/eventStream";
 import { type Endpoint, HttpGroup, type HttpResponse, type HttpTimeouts } from "../http/group";
 import { refusalError } from "../http/refusal";
 import { type Accepted, type ChangeOptions, ChangeSender, type LockPatience, parseAccepted } from "./changes";
-import { type App, classifyChange, factsFromInfo, type MarathonFacts } from "./definitions";
-import { isResident } from "./definitions/defaults";
+import { type App, classifyChange, factsFromInfo, type MarathonFacts } from "../../definitions/marathon";
+import { isResident } from "../../definitions/marathon/defaults";
 import { listOwners, type Owner } from "./owners";
 import { type AppStatus, parseAppStatus, parsePodStatus } from "./status";
 

@@ -1,7 +1,7 @@
 /** The instances of an app or pod, of all versions. */
 import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { type DefinitionKind, type MarathonClient, truncateVersion } from "./client";
-import type { App } from "./definitions";
+import type { App } from "../../definitions/marathon";
 import { isTaskHealthy } from "./taskHealth";
 
 export interface Instance {

@@ -1,13 +1,6 @@
 /** Decides, during one deployment of an app, whether the load balancers serve its new tasks. */
 import { asNumber, asObject, asString, objectsIn } from "../../common/json";
-import {
-    adviseOn,
-    type AppServing,
-    type BalancerAnswer,
-    listDead,
-    nameBalancer,
-    type Obstacle,
-} from "./balancer/serving";
+import { adviseOn, type AppServing, type BalancerAnswer, listDead, nameBalancer, type Obstacle } from "./serving";
 import { truncateVersion } from "./client";
 import type { AppStatus } from "./status";
 

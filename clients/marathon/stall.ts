@@ -1,7 +1,7 @@
 /** Recognizes an update that will never end: Marathon 1.11 (TaskReplaceActor) does not replace a new instance whose agent was lost. */
 import type { DefinitionKind, MarathonClient } from "./client";
-import { isResident } from "./definitions/defaults";
-import { upgradeLimitsOf } from "./definitions/upgrade";
+import { isResident } from "../../definitions/marathon/defaults";
+import { upgradeLimitsOf } from "../../definitions/marathon/upgrade";
 import { listInstances } from "./instances";
 import type { AppStatus } from "./status";
 

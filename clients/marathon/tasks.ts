@@ -2,7 +2,7 @@
 import { asString, type JsonObject, asObject, objectsIn } from "../../common/json";
 import type { Accepted, ChangeOptions } from "./changes";
 import { type DefinitionKind, type MarathonClient, withoutVersion } from "./client";
-import { classifyChange, instancesOf } from "./definitions";
+import { classifyChange, instancesOf } from "../../definitions/marathon";
 
 /** The tasks of an app or pod on an agent. */
 export interface TasksOnAgent {

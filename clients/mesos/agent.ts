@@ -5,7 +5,7 @@ import { UnreachableError, UserError } from "../../common/errors";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import type { Credential } from "../credential";
 import { listAgentLogins, OPERATOR } from "./agentLogin";
-import { roundAmount } from "./amounts";
+import { roundAmount } from "../../definitions/mesos/amounts";
 import { type MesosResponse, type MesosTransport, requestMesos } from "./request";
 import { idOf, type MesosTask, parseTaskListing, type TaskAmounts, type TaskListing } from "./tasks";
 

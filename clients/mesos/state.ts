@@ -1,6 +1,6 @@
 /** What a leading Mesos master reports about agents, roles, frameworks and maintenance, in the terms of this site. */
-import type { Capacity, Reserved } from "../marathon/definitions";
-import { roundAmount } from "./amounts";
+import type { Capacity, Reserved } from "../../definitions/marathon";
+import { roundAmount } from "../../definitions/mesos/amounts";
 import { asNumber, asObject, asString, formatValue, isObject, type JsonObject, objectsIn } from "../../common/json";
 import { type NumberRange, parseRange, subtractRanges } from "../../common/ranges";
 

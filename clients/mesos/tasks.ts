@@ -1,6 +1,6 @@
 /** Tasks as masters and agents report them in `GET_STATE` (include/mesos/v1/master/master.proto and agent/agent.proto of Mesos). */
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
-import { roundAmount } from "./amounts";
+import { roundAmount } from "../../definitions/mesos/amounts";
 
 export interface TaskAmounts {
     readonly cpus: number;

@@ -2,9 +2,9 @@
 import { isObject, type JsonObject, asObject, objectsIn, formatValue } from "../../common/json";
 import { type Endpoint, HttpError, HttpGroup, type HttpResponse, type HttpTimeouts, lacksLeader } from "../http/group";
 import { formatReasons, refusalError } from "../http/refusal";
-import { normalizeJob } from "./definitions";
-import { type DependentJobs, findDependentJobs } from "./dependents";
-import { jobToSend } from "./versions";
+import { normalizeJob } from "../../definitions/metronome";
+import { type DependentJobs, findDependentJobs } from "../../definitions/metronome/dependents";
+import { jobToSend } from "../../definitions/metronome/versions";
 
 /**
  * A server whose leader has died reports an internal error of its own, in JSON (ErrorHandler.scala of Metronome 0.6). The leader does

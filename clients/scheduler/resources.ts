@@ -16,7 +16,7 @@ import {
     type Ranges,
     subtractRanges,
 } from "../../common/ranges";
-import { stableText } from "../definitions/compare";
+import { stableText } from "../../definitions/compare";
 import type { Resource } from "./messages";
 
 export type Resources = readonly Resource[];

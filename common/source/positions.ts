@@ -36,7 +36,7 @@ export class Positions {
     }
 }
 
-export interface Place {
+export interface SourcePlace {
     readonly file?: string;
     readonly position?: Position;
     /** The last key of the path. It distinguishes missing entries, which share the position of their map. */
@@ -56,7 +56,7 @@ function addCause(issue: Issue, { slip, numberText }: Position): Issue {
 }
 
 /** Adds file and line to the issues that have no file yet. A fault in a value that aliases repeat is reported once. */
-export function locateIssues(issues: readonly Issue[], findPlace: (path: string) => Place | undefined): Issue[] {
+export function locateIssues(issues: readonly Issue[], findPlace: (path: string) => SourcePlace | undefined): Issue[] {
     const reported = new Map<Position, Set<string>>();
     return issues.flatMap((issue) => {
         const place = issue.file === undefined ? findPlace(issue.path) : undefined;

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { factsFromFlags, normalizeApp, normalizePod } from "../../clients/marathon/definitions";
-import { isResident } from "../../clients/marathon/definitions/defaults";
-import { hasMesosCheck } from "../../clients/marathon/definitions/upgrade";
+import { factsFromFlags, normalizeApp, normalizePod } from "../../definitions/marathon";
+import { isResident } from "../../definitions/marathon/defaults";
+import { hasMesosCheck } from "../../definitions/marathon/upgrade";
 import { ownerGroupOf } from "../../clients/marathon/owners";
 import { confirms } from "../../common/consent";
 import { omitKeys } from "../../common/json";

@@ -7,7 +7,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { nameOf } from "../../provider/urn";
-import { type Deployment, emptyDeployment } from "../../site/change/volumes/deployment";
+import { type VolumeUse, emptyVolumeUse } from "../../site/change/volumes/volumeUse";
 import { isProgramWork, listServerSources, listSiteNames, SEPARATOR } from "../../site/deployed/record";
 
 export interface Scope {
@@ -16,7 +16,7 @@ export interface Scope {
     /** From the option `aliases`. */
     readonly formerNames: readonly string[];
     /** What the site's components have registered, for the check of volumes. */
-    readonly deployment: Deployment;
+    readonly deployment: VolumeUse;
     /** Makes the inputs of a resource depend on the Outputs that they were planned from. */
     tie?: (props: pulumi.Inputs) => pulumi.Inputs;
 }
@@ -30,7 +30,7 @@ export function createScope(name: string | undefined, { aliases = [] }: pulumi.R
         if (typeof alias === "string") return nameOf(alias);
         return "name" in alias && typeof alias.name === "string" ? alias.name : [];
     });
-    return { name, formerNames, deployment: emptyDeployment() };
+    return { name, formerNames, deployment: emptyVolumeUse() };
 }
 
 /** Puts the future children of a component into a scope. The component must have the transformation {@link inheritScope}. */

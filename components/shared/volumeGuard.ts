@@ -12,11 +12,11 @@ import { readVolumeAccess, type VolumeAccess } from "../../provider/volumes/acce
 import type { SitePlan } from "../../site";
 import { listMachineData, type MachineData } from "../../site/change/machineData";
 import {
-    type Deployment,
-    emptyDeployment,
+    type VolumeUse,
+    emptyVolumeUse,
     listExpectedVolumes,
-    readDeployment,
-} from "../../site/change/volumes/deployment";
+    readVolumeUse,
+} from "../../site/change/volumes/volumeUse";
 import { adviseOnLosses, formatConfirmedLoss, formatRefusal } from "../../site/change/volumes/losses";
 import { findReplacedMachines } from "../../site/change/volumes/machines";
 import { findVolumeRisks, type VolumeRisk } from "../../site/change/volumes/risks";
@@ -31,10 +31,10 @@ const MAX_PROBLEMS = 5;
 const PROTECTED_FIX =
     "fix: the state protects the resource; first run up without this change (and without a `protect` option on its parents)";
 
-const unnamedDeployment = oncePerRun(emptyDeployment);
+const unnamedDeployment = oncePerRun(emptyVolumeUse);
 
 /** Components add what they register. Those outside a named site count for the site without a name. */
-export function declaredDeployment(parent: pulumi.Resource | undefined): Deployment {
+export function declaredDeployment(parent: pulumi.Resource | undefined): VolumeUse {
     const scope = findScope(parent);
     return scope?.name === undefined ? unnamedDeployment() : scope.deployment;
 }
@@ -56,13 +56,13 @@ export const areVolumesGuarded = (): boolean => !(readOwnResources() instanceof 
 
 function findRisks({ plan, owner, resources }: GuardedSite, failed: readonly string[]): VolumeRisk[] {
     if (isRunFor("repair")) return [];
-    const before = readDeployment(resources);
+    const before = readVolumeUse(resources);
     const { resize } = readRunContext();
     if (!resize) {
         const declared = declaredDeployment(owner);
         const ids = new Set(declared.items.map(({ definition }) => definition["id"]));
         // An app that was handed over keeps its volumes when it leaves the stack.
-        const { items } = readDeployment(resources.filter(({ retainOnDelete }) => retainOnDelete === true));
+        const { items } = readVolumeUse(resources.filter(({ retainOnDelete }) => retainOnDelete === true));
         const after = {
             ...declared,
             items: [...declared.items, ...items.filter(({ definition }) => !ids.has(definition["id"]))],
@@ -71,7 +71,7 @@ function findRisks({ plan, owner, resources }: GuardedSite, failed: readonly str
     }
     // The autoscaler applies no other pending changes.
     const services = before.services.filter(({ host }) => resize.remove.includes(host));
-    return findVolumeRisks({ ...emptyDeployment(), services }, emptyDeployment());
+    return findVolumeRisks({ ...emptyVolumeUse(), services }, emptyVolumeUse());
 }
 
 function readAccess({ owner, resources }: GuardedSite): VolumeAccess {
@@ -111,7 +111,7 @@ async function checkRun(site: GuardedSite, failed: readonly string[]): Promise<v
         consents: isRunFor("autoscale") ? [] : parseConsents(confirm),
         machineData: site.isUnread === true && !isRunFor("repair") ? undefined : machineData,
         risks,
-        expected: listExpectedVolumes(readDeployment(resources)),
+        expected: listExpectedVolumes(readVolumeUse(resources)),
         access: risks.length === 0 ? readVolumeAccess([]) : readAccess(site),
     };
     const { losses = [], problems = [] } = (await pulumi.runtime.invoke(

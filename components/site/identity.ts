@@ -1,6 +1,6 @@
 /** A site must stay the same site from run to run, and differ from the others in its program. */
 import * as pulumi from "@pulumi/pulumi";
-import { stableText } from "../../clients/definitions/compare";
+import { stableText } from "../../definitions/compare";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { nameOf } from "../../provider/urn";
 import type { SitePlan } from "../../site";

@@ -8,8 +8,8 @@
 import { setImmediate } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
-import { isResident } from "../../clients/marathon/definitions/defaults";
-import { absoluteId } from "../../clients/marathon/definitions/paths";
+import { isResident } from "../../definitions/marathon/defaults";
+import { absoluteId } from "../../definitions/marathon/paths";
 import { asObject, asString, type Json, omitUndefined, UNKNOWN } from "../../common/json";
 import { MetronomeJob } from "../../provider/sdk";
 import type { WorkPlan } from "../../site";

@@ -1,6 +1,6 @@
 /** A program that ignores the site of its stack file would deploy its own sites in that stack, as their second owner. */
 import * as pulumi from "@pulumi/pulumi";
-import { stableText } from "../../clients/definitions/compare";
+import { stableText } from "../../definitions/compare";
 import { asObject, asString, type Json } from "../../common/json";
 import { oncePerRun } from "../shared/ownState";
 import { readStackSource } from "../shared/stackConfig";

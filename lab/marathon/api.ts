@@ -1,7 +1,7 @@
 /** Routes the requests of Marathon's REST API. Apps, groups and pods have their own files. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { type JsonObject, formatValue } from "../../common/json";
-import { absoluteId } from "../../clients/marathon/definitions/paths";
+import { absoluteId } from "../../definitions/marathon/paths";
 import { AppsApi } from "./apiApps";
 import { GroupsApi } from "./apiGroups";
 import { PodsApi } from "./apiPods";

@@ -1,11 +1,11 @@
 /** `/v2/apps` and the paths below it. */
 import { isObject, type Json, type JsonObject, objectsIn, omitKeys, formatValue } from "../../common/json";
-import { inspectApp } from "../../clients/marathon/definitions/checkApp";
-import { findCycles } from "../../clients/definitions/cycles";
-import { type App } from "../../clients/marathon/definitions/normalizeApp";
-import { keepAssignedPorts } from "../../clients/marathon/definitions/assignedPorts";
-import { absoluteId, dependenciesOf } from "../../clients/marathon/definitions/paths";
-import { predictRefusal } from "../../clients/definitions/finding";
+import { inspectApp } from "../../definitions/marathon/checkApp";
+import { findCycles } from "../../definitions/cycles";
+import { type App } from "../../definitions/marathon/normalizeApp";
+import { keepAssignedPorts } from "../../definitions/marathon/assignedPorts";
+import { absoluteId, dependenciesOf } from "../../definitions/marathon/paths";
+import { predictRefusal } from "../../definitions/finding";
 import { appBody, appWith, countsOf, tasksOf } from "./bodies";
 import { type ApiResponse, isTrue, parseJson, type ApiRequest, refuse } from "./http";
 import type { Draft, Marathon } from "./marathon";

@@ -1,15 +1,15 @@
 /** `/v2/groups`: trees of definitions. */
 import { isObject, type Json, type JsonObject, formatValue } from "../../common/json";
-import { predictRefusal } from "../../clients/definitions/finding";
-import { flattenGroup, parentOf } from "../../clients/marathon/definitions";
-import { absoluteId } from "../../clients/marathon/definitions/paths";
+import { predictRefusal } from "../../definitions/finding";
+import { flattenGroup, parentOf } from "../../definitions/marathon";
+import { absoluteId } from "../../definitions/marathon/paths";
 import { checkDefinitions, factsOf, validateApp, specOf, addParentGroups } from "./apiApps";
 import { validatePod } from "./apiPods";
 import { appBody, podBody } from "./bodies";
 import { type ApiResponse, isTrue, parseJson, type ApiRequest, refuse } from "./http";
 import type { Draft, Marathon } from "./marathon";
 import { actionBody } from "./plan";
-import { keepAssignedPorts } from "../../clients/marathon/definitions/assignedPorts";
+import { keepAssignedPorts } from "../../definitions/marathon/assignedPorts";
 import { targetOf, withTarget } from "./model";
 
 const ENFORCE =

@@ -1,6 +1,6 @@
 /** `/v2/pods` and the paths below it. */
-import { predictRefusal } from "../../clients/definitions/finding";
-import { type App, inspectPod } from "../../clients/marathon/definitions";
+import { predictRefusal } from "../../definitions/finding";
+import { type App, inspectPod } from "../../definitions/marathon";
 import { checkDefinitions, factsOf, specOf, addParentGroups } from "./apiApps";
 import { podBody, podStatus } from "./bodies";
 import { type ApiResponse, isTrue, parseJson, type ApiRequest, refuse } from "./http";

@@ -1,5 +1,5 @@
 /** Placement constraints of apps and jobs. */
-import type { Constraint } from "../../clients/marathon/definitions/constraints";
+import type { Constraint } from "../../definitions/marathon/constraints";
 import type { Agent } from "./model";
 
 function valueOf({ hostname, attributes }: Agent, field: string): string | undefined {

@@ -3,7 +3,7 @@
  * nodes. What only the stand-in needs is in the field `standIn`.
  */
 import { asObject, type JsonObject, omitKeys } from "../../common/json";
-import type { App } from "../../clients/marathon/definitions";
+import type { App } from "../../definitions/marathon";
 import { parseTaskId } from "../../clients/marathon/storage/ids";
 import { formatInstance, type InstanceRecord, parseInstance } from "../../clients/marathon/storage/instances";
 import { definitionPath, frameworkIdPath, listRecords, recordPath } from "../../clients/marathon/storage/layout";

@@ -3,7 +3,7 @@
  * available. It contains no code of Marathon.
  */
 import { Scheduler, SubscriptionEnded } from "../../clients/scheduler";
-import type { MarathonFacts } from "../../clients/marathon/definitions";
+import type { MarathonFacts } from "../../definitions/marathon";
 import { MarathonApi } from "./api";
 import { Events } from "./events";
 import { checkMarathonFlags, type Flags, numberFlag, readFlags } from "./flags";

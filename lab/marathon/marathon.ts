@@ -1,7 +1,7 @@
 /** Definitions and deployments, and the loop that makes the instances match them. */
 import { randomUUID } from "node:crypto";
 import { isObject, type JsonObject, objectsIn } from "../../common/json";
-import type { MarathonFacts } from "../../clients/marathon/definitions/server";
+import type { MarathonFacts } from "../../definitions/marathon/server";
 import { isReplaced, isScaled, planInstances, planReplacement } from "./control";
 import type { Events } from "./events";
 import { Instances, type TaskRunner } from "./instances";

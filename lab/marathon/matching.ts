@@ -1,7 +1,7 @@
 /** Matches offers with waiting instances, and counts the reasons of rejections for `/v2/queue`. */
 import { type Offer, type Resource, type TakenResources, takeResources } from "../../clients/scheduler";
 import { asNumber, isObject, type JsonObject, objectsIn } from "../../common/json";
-import { type Constraint, constraintsOf, operators } from "../../clients/marathon/definitions/constraints";
+import { type Constraint, constraintsOf, operators } from "../../definitions/marathon/constraints";
 import { isSatisfied } from "./constraints";
 import type { Agent, Instance, Spec } from "./model";
 import { isResident, takeReservable, takeReserved } from "./volumes";

@@ -1,6 +1,6 @@
 /** The data of the stand-in: versions of definitions, instances, deployments. */
 import { isObject, type JsonObject, objectsIn } from "../../common/json";
-import { type App } from "../../clients/marathon/definitions/normalizeApp";
+import { type App } from "../../definitions/marathon/normalizeApp";
 
 /** An app or pod at one version. */
 export interface Spec {

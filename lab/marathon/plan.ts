@@ -1,6 +1,6 @@
 /** The steps of a deployment: dependencies first. */
-import { classifyChange } from "../../clients/marathon/definitions/change";
-import { dependenciesOf } from "../../clients/marathon/definitions/paths";
+import { classifyChange } from "../../definitions/marathon/change";
+import { dependenciesOf } from "../../definitions/marathon/paths";
 import type { JsonObject } from "../../common/json";
 import { type Action, type Deployment, type Spec, targetOf } from "./model";
 

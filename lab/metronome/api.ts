@@ -1,7 +1,7 @@
 /** Metronome's REST API. */
 import type { Json, JsonObject } from "../../common/json";
 import { asObject, isObject, formatValue, omitKeys } from "../../common/json";
-import { checkJobs, checkSchedule, inspectJob, type Job, normalizeSchedule, predictRefusal, type Schedule } from "../../clients/metronome/definitions";
+import { checkJobs, checkSchedule, inspectJob, type Job, normalizeSchedule, predictRefusal, type Schedule } from "../../definitions/metronome";
 import { type ApiResponse, isTrue, type ApiRequest, refuse } from "../marathon/http";
 import { formatTime } from "./time";
 import type { JobRecord, Metronome, Run } from "./metronome";

@@ -3,7 +3,7 @@
  * (JobSpecDependencyActor.scala and JobSpecServiceActor.scala, dcos/metronome at de4174db).
  */
 import { asString, objectsIn } from "../../common/json";
-import type { Job } from "../../clients/metronome/definitions";
+import type { Job } from "../../definitions/metronome";
 
 export interface RunEvent {
     readonly job: string;

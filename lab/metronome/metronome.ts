@@ -2,11 +2,11 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import type { JsonObject } from "../../common/json";
 import { isObject } from "../../common/json";
-import type { Job, Schedule } from "../../clients/metronome/definitions";
-import { parseCron } from "../../clients/metronome/definitions";
+import type { Job, Schedule } from "../../definitions/metronome";
+import { parseCron } from "../../definitions/metronome";
 import type { TaskRunner } from "../marathon/instances";
 import type { Store } from "../marathon/store";
-import { nextRun } from "../../clients/metronome/definitions/cronTimes";
+import { nextRun } from "../../definitions/metronome/cronTimes";
 import { formatTime } from "./time";
 import { Dependents } from "./dependencies";
 

@@ -2,7 +2,7 @@
 import { formatCount, formatNames } from "../../common/wording";
 import type { Waiting } from "../../programs/sharing/waiting";
 import type { Resize } from "../../site/plan/elastic";
-import { type EmptyAgent, packTasks } from "../../clients/placement/packing";
+import { type EmptyAgent, packTasks } from "../../definitions/placement/packing";
 import type { AutoscaleLimits } from "../../site/schema/autoscale";
 
 /** A declared host of an elastic pool. */

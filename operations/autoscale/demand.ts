@@ -1,5 +1,5 @@
 /** The part of the waiting work that new agents would help. */
-import { quotaRoleOf } from "../../clients/mesos/roles";
+import { quotaRoleOf } from "../../definitions/mesos/roles";
 import type { RoleState } from "../../clients/mesos/state";
 import type { Waiting } from "../../programs/sharing/waiting";
 import { resourceKinds } from "../observe/amounts";

@@ -1,5 +1,5 @@
 /** Reads a site's agents and queues. */
-import type { Resources } from "../../clients/marathon/definitions/demand";
+import type { Resources } from "../../definitions/marathon/demand";
 import { HttpMesosClient } from "../../clients/mesos/client";
 import type { AgentState, MesosState } from "../../clients/mesos/state";
 import { volumesIn } from "../../clients/mesos/volumes";

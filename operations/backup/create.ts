@@ -25,7 +25,7 @@ import {
     hostParts,
     type HostPart,
     type Manifest,
-    type Part,
+    type BackupPart,
     partFile,
     partTitles,
     type PulumiPart,
@@ -35,7 +35,7 @@ import { keepPrograms, removeUnusedPrograms } from "./keepPrograms";
 import { type Member, requireBackup, type RescueContext, type RescueSite } from "../rescue/site";
 
 interface EncryptedPart {
-    readonly part: Part;
+    readonly part: BackupPart;
     readonly file: Buffer;
     readonly host?: string;
     readonly facts: Facts;

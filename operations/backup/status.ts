@@ -9,13 +9,13 @@ import type { StackLocation, ValidSite } from "../../stack/location";
 import { SiteStack } from "../../stack/siteStack";
 import { type BackupRecord, readHostRecords, readStoreRecords } from "./records";
 import { type DataAge, readDataAges } from "./dataBackups";
-import { hostParts, type Part } from "../rescue/manifest";
+import { hostParts, type BackupPart } from "../rescue/manifest";
 import { addMembers, type RescueSite } from "../rescue/site";
 import { connectMachines, openSiteStore } from "../rescue/siteStore";
 import { isModifiedAfter, listStores } from "./stateBackup";
 
 export interface BackupStatus {
-    readonly part: Part | `data ${string}`;
+    readonly part: BackupPart | `data ${string}`;
     /** Its age is shown, but is no problem: no timer backs up Pulumi's state beside the hosts' parts. @default false */
     readonly isOptional?: boolean;
     /** ISO 8601; undefined when there is no backup, or none could be read. */
@@ -57,7 +57,7 @@ export async function readBackups(
     const errors = results.flatMap((result) => (result.status === "rejected" ? [firstLine(result.reason)] : []));
     const isUnknown = errors.length > 0 && ofHosts.every(({ status }) => status === "rejected");
     const trouble = isUnknown ? `not checked: ${errors[0] ?? ""}` : ["no backup yet", ...errors].join("; ");
-    const describe = (part: Part): BackupStatus => {
+    const describe = (part: BackupPart): BackupStatus => {
         const times = records.filter((record) => record.part === part).map(({ time }) => Math.round(time * 1000));
         if (times.length === 0) return { part, trouble };
         const latest = Math.max(...times);

@@ -1,9 +1,9 @@
 /** Reads what a question needs, and has the reasons found. */
-import { readDefaultUser } from "../../clients/marathon/definitions/server";
-import { hasMesosCheck } from "../../clients/marathon/definitions/upgrade";
-import { adviseOnDockerUser } from "../../clients/mesos/dockerUser";
+import { readDefaultUser } from "../../definitions/marathon/server";
+import { hasMesosCheck } from "../../definitions/marathon/upgrade";
+import { adviseOnDockerUser } from "../../definitions/mesos/dockerUser";
 import type { MesosState } from "../../clients/mesos/state";
-import { withGpuPolicy } from "../../clients/placement/rule";
+import { withGpuPolicy } from "../../definitions/placement/rule";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import type { FrameworkStatus } from "../../programs/service/frameworkStatus";
 import { listDataSets } from "../../site/plan/dataSets";
@@ -41,7 +41,7 @@ import { explainJob, findFailedTask } from "./reasons/job";
 import { readPod } from "./reasons/pod";
 import { explainService } from "./reasons/service";
 import type { TaskEnd } from "./reasons/taskEnd";
-import { dependsOnMesos, explainWorkload } from "./reasons/workload";
+import { dependsOnMesos, explainWorkload } from "./reasons/appOrPod";
 import { addCheckFailures, addOutputSize, findPodEnd, readJobEnds } from "./sandboxes";
 import { explainUnserved } from "./serving";
 import { addStoppedWork } from "./stoppedWork";

@@ -1,5 +1,5 @@
 /** Marathon's launch queue: what waits for offers, and why the latest ones were refused (`GET /v2/queue`). */
-import type { Capacity } from "../../clients/marathon/definitions";
+import type { Capacity } from "../../definitions/marathon";
 import { makeCapacity, parseAttributes, sumByRole } from "../../clients/mesos/state";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 

@@ -1,5 +1,5 @@
 /** Tasks that the site's own frameworks want to start. */
-import { quotaRoleOf } from "../../clients/mesos/roles";
+import { quotaRoleOf } from "../../definitions/mesos/roles";
 import type { JsonObject } from "../../common/json";
 import type { NamedAgent, SchedulerPlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";

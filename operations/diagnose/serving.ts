@@ -1,7 +1,7 @@
 /** Why clients do not reach an app that runs. */
-import { listGroups } from "../../clients/marathon/balancer/labels";
-import { readLabelledApp } from "../../clients/marathon/balancer/ports";
-import { adviseOn, explainSilence, findUnserved } from "../../clients/marathon/balancer/serving";
+import { listGroups } from "../../definitions/balancer/labels";
+import { readLabelledApp } from "../../definitions/balancer/ports";
+import { adviseOn, explainSilence, findUnserved } from "../../clients/marathon/serving";
 import { asNumber, type JsonObject } from "../../common/json";
 import type { SiteServers } from "../observe/servers";
 import type { Reason } from "./answer";

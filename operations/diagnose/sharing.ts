@@ -1,5 +1,5 @@
 /** Extends an answer with the projects that hold the room, and the workers that are leaving. */
-import { roundAmount } from "../../clients/mesos/amounts";
+import { roundAmount } from "../../definitions/mesos/amounts";
 import type { MesosState } from "../../clients/mesos/state";
 import { groupBy } from "../../common/groupBy";
 import { formatCount } from "../../common/wording";

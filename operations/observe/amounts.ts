@@ -1,6 +1,6 @@
 /** How answers write amounts of resources, times and durations. */
-import type { Resources } from "../../clients/marathon/definitions/demand";
-import { roundAmount } from "../../clients/mesos/amounts";
+import type { Resources } from "../../definitions/marathon/demand";
+import { roundAmount } from "../../definitions/mesos/amounts";
 import { toGiB } from "../../common/wording";
 
 export const formatMiB = (mib: number): string =>

@@ -1,7 +1,7 @@
 /** The connections to a site's servers, and what they know by name. */
 import type { Credential } from "../../clients/credential";
 import type { Endpoint } from "../../clients/http/group";
-import { askBalancers, type BalancerAnswer } from "../../clients/marathon/balancer/serving";
+import { askBalancers, type BalancerAnswer } from "../../clients/marathon/serving";
 import { MarathonClient } from "../../clients/marathon/client";
 import { type AgentAddress, AgentClient } from "../../clients/mesos/agent";
 import { MAX_AGENTS_OF_SMALL_SITE } from "../../clients/mesos/agentTasks";

@@ -14,7 +14,7 @@ import { formatHidden } from "../report/markdownText";
 import { type Block, codeSpans, paragraph, strong } from "../report/pageBlocks";
 import { defaultMaxBytes } from "../report/pageSize";
 import { findFailures } from "../report/policy";
-import type { Report } from "../report/report";
+import type { ChangeReport } from "../report/report";
 import { commentMark, renderReportPage } from "../report/reportPage";
 import { workChange } from "../report/workChanges";
 
@@ -34,7 +34,7 @@ export interface StepResult {
 export interface Plan {
     readonly id: string;
     readonly isEmpty: boolean;
-    readonly report: Report;
+    readonly report: ChangeReport;
     readonly preview: Preview;
     readonly page: readonly Block[];
     /** Why it cannot be deployed. */
@@ -70,7 +70,7 @@ export function identifyPlan({ steps }: Pick<Preview, "steps">, others: readonly
 }
 
 /** Apps, jobs and quotas cannot change while their server is down, unless the same plan may bring it back. */
-function findUnreadableWork({ steps, refreshed = [] }: Preview, { hosts }: Report): string[] {
+function findUnreadableWork({ steps, refreshed = [] }: Preview, { hosts }: ChangeReport): string[] {
     if (hosts.some(({ isPending }) => isPending !== true)) return [];
     const unreadable = new Set(
         refreshed.filter(({ facts }) => facts.some(({ kind }) => kind === "unreadable")).map(({ urn }) => urn),

@@ -1,5 +1,5 @@
 /** The capacity of the agents before and after, and without one zone. */
-import { roundAmount } from "../../clients/mesos/amounts";
+import { roundAmount } from "../../definitions/mesos/amounts";
 import { groupBy } from "../../common/groupBy";
 import { asNumber } from "../../common/json";
 import { compareNames } from "../../common/wording";

@@ -6,7 +6,7 @@ import type { Preview } from "../../stack/preview/steps";
 import { listSites } from "../../stack/recordedSite";
 import { backupProblems, type Backups, readDeclaredBackups } from "../backup/status";
 import { readElasticPools } from "./elasticPools";
-import { createReport, type Report } from "./report";
+import { createReport, type ChangeReport } from "./report";
 
 interface LiveStack {
     readonly location: StackLocation;
@@ -28,7 +28,11 @@ async function readStackBackups(site: unknown, { location, canConnect }: LiveSta
 }
 
 /** @param live undefined for a recorded preview, which is reported as it was then */
-export async function gatherReport(previewed: Preview, folder: string, live: LiveStack | undefined): Promise<Report> {
+export async function gatherReport(
+    previewed: Preview,
+    folder: string,
+    live: LiveStack | undefined,
+): Promise<ChangeReport> {
     // The engine's events have the site as the stack file declares it.
     const preview = { ...previewed, site: mergeSiteFiles(previewed.site, folder).config };
     const backups = live && (await readStackBackups(preview.site, live));

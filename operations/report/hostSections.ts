@@ -4,7 +4,7 @@ import { type Piece, toPieces } from "./fitSections";
 import type { FileChange } from "./hostChanges";
 import type { HostGroup } from "./hostGroups";
 import { type Block, codeBlock, codeSpans, foldBlock, limitLines, listItem, paragraph, tableBlock } from "./pageBlocks";
-import type { Report } from "./report";
+import type { ChangeReport } from "./report";
 import { formatDuration, isDrained, isNewAgent, type RolloutStep } from "./rollout";
 import { describeSetup } from "./setupChanges";
 
@@ -59,7 +59,7 @@ function renderDetails(group: HostGroup, shown: Map<string, string>): Block[] {
     ];
 }
 
-export function renderHosts({ hosts }: Report): Piece[] {
+export function renderHosts({ hosts }: ChangeReport): Piece[] {
     const shown = new Map<string, string>();
     return hosts.map((group) => {
         const title = titleOf(group);
@@ -70,7 +70,7 @@ export function renderHosts({ hosts }: Report): Piece[] {
     });
 }
 
-export function renderSetup({ setup = [] }: Report): Piece[] {
+export function renderSetup({ setup = [] }: ChangeReport): Piece[] {
     return setup.map((change) => {
         const title = describeSetup(change);
         const short = listItem(title);
@@ -85,7 +85,7 @@ function formatOrder({ waves, orderKnown }: RolloutStep): string {
     return hosts.length <= 5 && orderKnown ? waves.map((wave) => wave.join(" + ")).join(" → ") : summarizeNames(hosts);
 }
 
-export function renderRestarts({ rollout }: Report): Piece[] {
+export function renderRestarts({ rollout }: ChangeReport): Piece[] {
     if (rollout.length === 0) return [];
     const rows = rollout.map((step) => [step.tier, formatOrder(step), step.note, formatTimes([step])]);
     const total = paragraph(`In sequence: ${formatTimes(rollout)}. Pools may restart at the same time.`);

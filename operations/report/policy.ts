@@ -1,6 +1,6 @@
 /** Which reports fail, by `--fail-on`. */
 import { dangerKinds, listLosses } from "./dangers/danger";
-import type { Report } from "./report";
+import type { ChangeReport } from "./report";
 
 export const policyWords = ["refused", "loss", "change", "drift", "unseen", "never"] as const;
 export type PolicyWord = (typeof policyWords)[number] | (typeof dangerKinds)[number];
@@ -17,7 +17,7 @@ export function parsePolicy(text: string): { words: readonly PolicyWord[] } | { 
 }
 
 /** @returns the reasons why the report fails */
-export function findFailures(report: Report, words: readonly PolicyWord[]): string[] {
+export function findFailures(report: ChangeReport, words: readonly PolicyWord[]): string[] {
     if (words.includes("never")) return [];
     const found = new Set(report.dangers.map(({ kind }) => kind));
     const losses = new Set(listLosses(report.dangers).map(({ kind }) => kind));

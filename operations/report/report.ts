@@ -40,7 +40,7 @@ export interface OtherGroup {
     readonly fields?: readonly string[];
 }
 
-export interface Report {
+export interface ChangeReport {
     /** Increased when a field changes its meaning. */
     readonly version: 1;
     readonly stack: string;
@@ -190,7 +190,7 @@ function describeCommand({ change, before, after }: Step): string[] {
 const actionOrder: readonly HostAction[] = ["leaves", "moves to another machine", "changes", "joins"];
 
 /** @param backups undefined for a recorded preview */
-export function createReport(previewed: Preview, backups?: Backups): Report {
+export function createReport(previewed: Preview, backups?: Backups): ChangeReport {
     const preview = { ...previewed, steps: mergeRenamings(previewed.steps) };
     const { steps, stack, site, failed } = preview;
     const hosts = steps.flatMap((step) => hostChange(step) ?? []);

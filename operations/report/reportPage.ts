@@ -1,5 +1,5 @@
 /** The report as a page. */
-import { roundAmount } from "../../clients/mesos/amounts";
+import { roundAmount } from "../../definitions/mesos/amounts";
 import { formatCount, summarizeNames, toGiB } from "../../common/wording";
 import { describeMisfit } from "../../site/deployed/headroom";
 import { describePool } from "../observe/pools/status";
@@ -25,7 +25,7 @@ import {
     tableBlock,
 } from "./pageBlocks";
 import { defaultMaxBytes } from "./pageSize";
-import type { CloudGroup, Report } from "./report";
+import type { CloudGroup, ChangeReport } from "./report";
 import { maxMessageLines, renderMessage, renderWarnings } from "./warnings";
 
 const dangerTitles: Readonly<Record<DangerKind, string>> = {
@@ -46,12 +46,12 @@ const dangerTitles: Readonly<Record<DangerKind, string>> = {
     policy: "Policy",
 };
 
-const renderDangers = ({ dangers }: Report): Piece[] =>
+const renderDangers = ({ dangers }: ChangeReport): Piece[] =>
     toPieces(listLosses(dangers).map(({ kind, text }) => listItem(strong(dangerTitles[kind]), `: ${text}`)));
 
 const renderMessages = (messages: readonly string[]): Piece[] => messages.map((message) => renderMessage(message));
 
-const renderWork = ({ work }: Report): Piece[] =>
+const renderWork = ({ work }: ChangeReport): Piece[] =>
     toPieces(
         work.map(({ what, id, verdict, fields }) => {
             const isNamed = fields.some((field) => verdict.includes(field));
@@ -88,14 +88,14 @@ function nameResources(names: readonly string[]): string {
     return (more > 1 ? [...parts.slice(0, maxNames), `and ${more} more`] : parts).join(", ");
 }
 
-const renderAccess = ({ access = [] }: Report): Block[] =>
+const renderAccess = ({ access = [] }: ChangeReport): Block[] =>
     access.map(({ groups, change, access: openings, isLogin }) => {
         const noun = `${isLogin ? "host" : "security group"}${groups.length === 1 ? "" : "s"}`;
         const verb = change === "opens" ? "opened" : "closed";
         return listItem(`${noun} ${nameResources(groups)}: ${verb}: ${openings.join("; ")}`);
     });
 
-function renderResources(report: Report): Piece[] {
+function renderResources(report: ChangeReport): Piece[] {
     const { cloud, others } = report;
     // The dangers already name these.
     const isDanger = ({ what, change }: CloudGroup): boolean =>
@@ -119,10 +119,10 @@ function renderResources(report: Report): Piece[] {
     ]);
 }
 
-const renderCertificates = ({ certificates }: Report): Piece[] =>
+const renderCertificates = ({ certificates }: ChangeReport): Piece[] =>
     toPieces(certificates.map(({ names, text }) => listItem(`${nameResources(names)}: ${text}`)));
 
-function renderBackups({ backups }: Report): Piece[] {
+function renderBackups({ backups }: ChangeReport): Piece[] {
     // Without a declaration, only a change that requires a backup reports it.
     if (backups === undefined || (backups.parts.length === 0 && backups.maxHours === undefined)) return [];
     const { parts, maxHours, trouble } = backups;
@@ -142,7 +142,12 @@ const capacityCells = (name: string, before: Amount = noCapacity, after: Amount 
 ];
 
 /** What the declared apps need, and what they leave free when any one zone is lost. */
-function formatDemand({ total, without, declared, misfits = [] }: NonNullable<Report["capacity"]>["after"]): Block[] {
+function formatDemand({
+    total,
+    without,
+    declared,
+    misfits = [],
+}: NonNullable<ChangeReport["capacity"]>["after"]): Block[] {
     if (declared.cpus + declared.memMiB === 0) return [];
     const zones = Object.values(without);
     const cpus = roundAmount(Math.min(total.cpus, ...zones.map((left) => left.cpus)) - declared.cpus);
@@ -157,7 +162,7 @@ function formatDemand({ total, without, declared, misfits = [] }: NonNullable<Re
     return [paragraph(`Declared apps need ${declared.cpus} CPUs and ${toGiB(declared.memMiB)} GiB${end}.`)];
 }
 
-function renderCapacity({ capacity }: Report): Piece[] {
+function renderCapacity({ capacity }: ChangeReport): Piece[] {
     if (capacity === undefined || capacity.before.total.agents + capacity.after.total.agents === 0) return [];
     const { before, after } = capacity;
     const pools = [...new Set([...Object.keys(before.pools), ...Object.keys(after.pools)])];
@@ -182,10 +187,10 @@ function renderCapacity({ capacity }: Report): Piece[] {
     ]);
 }
 
-const renderElasticPools = ({ elasticPools = [] }: Report): Piece[] =>
+const renderElasticPools = ({ elasticPools = [] }: ChangeReport): Piece[] =>
     toPieces(elasticPools.flatMap(describePool).map(({ name, text }) => listItem(`${name}: ${text}`)));
 
-const renderDrift = ({ drift = [] }: Report): Piece[] =>
+const renderDrift = ({ drift = [] }: ChangeReport): Piece[] =>
     toPieces(drift.flatMap(({ names, lines }) => lines.map((line) => listItem(`${nameResources(names)}: ${line}`))));
 
 const renderLineGroups = (groups: readonly LineGroup[] = []): Piece[] =>
@@ -194,7 +199,7 @@ const renderLineGroups = (groups: readonly LineGroup[] = []): Piece[] =>
         short: listItem(nameResources(names)),
     }));
 
-const sectionsOf = (report: Report): Section[] =>
+const sectionsOf = (report: ChangeReport): Section[] =>
     [
         { title: "Dangers", pieces: renderDangers(report) },
         { title: "Errors", pieces: renderMessages(report.errors) },
@@ -215,7 +220,7 @@ const sectionsOf = (report: Report): Section[] =>
         { title: "Warnings", pieces: renderWarnings(report.warnings, report.issues) },
     ].filter(({ pieces }) => pieces.length > 0);
 
-function summarizeChanges({ counts, verdict, capacity, drift, unseen }: Report): string {
+function summarizeChanges({ counts, verdict, capacity, drift, unseen }: ChangeReport): string {
     const changes = (["create", "update", "replace", "delete"] as const).flatMap((change) => {
         const count = counts[change] ?? 0;
         return count > 0 ? [`${count} to ${change}`] : [];
@@ -230,7 +235,7 @@ function summarizeChanges({ counts, verdict, capacity, drift, unseen }: Report):
     return `${text}; ${counts.same ?? 0} unchanged; ${drifted === 0 ? withoutDrift : `drift in ${drifted}`}`;
 }
 
-function summarizeRestarts({ hosts, rollout }: Report): Block[] {
+function summarizeRestarts({ hosts, rollout }: ChangeReport): Block[] {
     const changed = new Set(hosts.flatMap((group) => group.hosts)).size;
     if (changed === 0) return [];
     const restarts = rollout.flatMap(({ waves }) => waves.flat()).length;
@@ -245,7 +250,7 @@ export const commentMark = (stack: string): string => formatHidden(`pulumi-mesos
 /** Bytes for the note about incomplete sections, if it names all of them. */
 const noteBytes = 340;
 
-function renderHead(report: Report): Block[] {
+function renderHead(report: ChangeReport): Block[] {
     const { stack, cluster, verdict } = report;
     const dangers = listLosses(report.dangers);
     const name = cluster === "" ? stack : `${stack} (cluster ${cluster})`;
@@ -263,7 +268,7 @@ function renderHead(report: Report): Block[] {
 const maxShortPieces = 6;
 
 /** For the screen above a question, so what matters most comes last. Errors and dangers are never shortened, and no warning is left out. */
-export function renderShortPage(report: Report): Block[] {
+export function renderShortPage(report: ChangeReport): Block[] {
     const sections = sectionsOf(report);
     const urgent = sections.filter(({ title }) => ["Dangers", "Errors"].includes(title));
     const others = sections.filter(
@@ -291,7 +296,7 @@ export function renderShortPage(report: Report): Block[] {
  *
  * @param maxBytes in UTF-8; at least 1000
  */
-export function renderReportPage(report: Report, maxBytes = defaultMaxBytes): Block[] {
+export function renderReportPage(report: ChangeReport, maxBytes = defaultMaxBytes): Block[] {
     const head = renderHead(report);
     const { blocks, incomplete } = fitSections(
         sectionsOf(report),
@@ -301,5 +306,5 @@ export function renderReportPage(report: Report, maxBytes = defaultMaxBytes): Bl
     return [...head, ...blocks, ...(incomplete.length === 0 ? [] : [paragraph(note)])];
 }
 
-export const renderMarkdown = (report: Report, maxBytes = defaultMaxBytes): string =>
+export const renderMarkdown = (report: ChangeReport, maxBytes = defaultMaxBytes): string =>
     `${commentMark(report.stack)}\n${formatMarkdown(renderReportPage(report, maxBytes))}`;

@@ -1,7 +1,7 @@
 /** Changes of apps, jobs and operator settings. */
 import { isDeepStrictEqual } from "node:util";
-import type { App } from "../../clients/marathon/definitions";
-import { canExceedCount, hasHealthCheck, upgradeLimitsOf } from "../../clients/marathon/definitions/upgrade";
+import type { App } from "../../definitions/marathon";
+import { canExceedCount, hasHealthCheck, upgradeLimitsOf } from "../../definitions/marathon/upgrade";
 import { isOwnerGroup } from "../../clients/marathon/owners";
 import { asObject } from "../../common/json";
 import { formatCount } from "../../common/wording";

@@ -6,7 +6,7 @@ import { Parser } from "tar";
 import { readDataFiles } from "../../clients/zookeeper/dataFiles";
 import type { NodeTree } from "../../clients/zookeeper/tree";
 import { UserError } from "../../common/errors";
-import { type Facts, factsSchema, type Part } from "./manifest";
+import { type Facts, factsSchema, type BackupPart } from "./manifest";
 
 /** Length of a tar header, bytes. */
 const HEADER = 512;
@@ -14,7 +14,7 @@ const HEADER = 512;
 const PREFIXES = [16 * 1024, 256 * 1024, 4 * 1024 * 1024];
 
 /** @throws {UserError} when the archive does not begin with the facts of this part */
-export function readFacts(archive: Buffer, part: Part): Facts {
+export function readFacts(archive: Buffer, part: BackupPart): Facts {
     try {
         for (const length of PREFIXES) {
             const head = gunzipSync(archive.subarray(0, length), { finishFlush: constants.Z_SYNC_FLUSH });
@@ -29,7 +29,7 @@ export function readFacts(archive: Buffer, part: Part): Facts {
     throw new UserError(`the ${part} part is damaged: it does not begin with part.json`);
 }
 
-function parseFacts(text: string, part: Part): Facts {
+function parseFacts(text: string, part: BackupPart): Facts {
     const parsed = factsSchema.safeParse(JSON.parse(text));
     if (!parsed.success || parsed.data.part !== part) throw new Error(`part.json does not describe a ${part} part`);
     return parsed.data;

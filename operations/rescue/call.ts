@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import type { BackupStore } from "../../clients/backups/backupStore";
 import { UsageError } from "../../common/errors";
-import type { Part } from "./manifest";
+import type { BackupPart } from "./manifest";
 import { findSources, openBackups, type OpenedBackup } from "./openBackup";
 import type { ProgramSites } from "./programSites";
 import { requireBackup, requirementsFor, type RescueContext } from "./site";
@@ -43,7 +43,7 @@ export const openDeclaredStore = (call: Call): Promise<BackupStore> =>
         call.options.to ?? call.options.from ?? requireBackup(call.site, FIND_BACKUPS).to,
     );
 
-export async function openParts(call: Call, parts: readonly Part[], asOf?: string): Promise<OpenedBackup> {
+export async function openParts(call: Call, parts: readonly BackupPart[], asOf?: string): Promise<OpenedBackup> {
     const { site, options } = call;
     const store = await openDeclaredStore(call);
     const sources = await findSources(store, site.plan.cluster, options.backup, parts, asOf);

@@ -9,7 +9,7 @@ import { UserError } from "../../common/errors";
 import type { RevealedStack } from "../../stack/stackKey";
 
 export const backupParts = ["zookeeper", "registry", "pulumi"] as const;
-export type Part = (typeof backupParts)[number];
+export type BackupPart = (typeof backupParts)[number];
 /** Parts that are copied from hosts. */
 export const hostParts = ["zookeeper", "registry"] as const;
 export type HostPart = (typeof hostParts)[number];
@@ -119,7 +119,7 @@ export type Manifest = z.output<typeof manifestSchema>;
 
 export const sha256 = (data: Buffer | string): string => createHash("sha256").update(data).digest("hex");
 
-export const partFile = (part: Part): string => `${part}.age`;
+export const partFile = (part: BackupPart): string => `${part}.age`;
 
 /** Name of a backup's folder. The names of a cluster's backups sort by time. */
 export const backupName = (cluster: string, time: Date): string =>
@@ -151,14 +151,14 @@ export function findExpired(names: readonly string[], cluster: string, keep: num
 }
 
 /** @returns undefined when it is not the name of a backup */
-export function parseBackupName(name: string): { cluster: string; time: string; part?: Part } | undefined {
+export function parseBackupName(name: string): { cluster: string; time: string; part?: BackupPart } | undefined {
     const [, cluster, time, part] = /^(.+)-(\d{8}T\d{6}Z)(?:-(zookeeper|registry|pulumi))?$/.exec(name) ?? [];
     if (cluster === undefined || time === undefined) return undefined;
-    return { cluster, time, part: part as Part | undefined };
+    return { cluster, time, part: part as BackupPart | undefined };
 }
 
 /** The latest backup of a cluster that has a part. */
-export function findLatest(names: readonly string[], cluster: string, part: Part): string | undefined {
+export function findLatest(names: readonly string[], cluster: string, part: BackupPart): string | undefined {
     const backups = names.flatMap((name) => {
         const parsed = parseBackupName(name);
         const hasPart = parsed?.part === undefined || parsed.part === part;
@@ -184,7 +184,7 @@ export function formatAge(from: Date, now: Date): string {
 }
 
 /** All reasons not to restore these parts of a backup. Checksums and the contents of the parts are checked when it is opened. */
-export function findFaults(manifest: Manifest, wanted: readonly Part[], requirements: Requirements): string[] {
+export function findFaults(manifest: Manifest, wanted: readonly BackupPart[], requirements: Requirements): string[] {
     const { cluster, maxAgeHours, acceptOld, now } = requirements;
     const faults: string[] = [];
     if (manifest.cluster !== cluster)

@@ -16,7 +16,7 @@ import {
     type Manifest,
     parseBackupName,
     parseManifest,
-    type Part,
+    type BackupPart,
     partFile,
     type PulumiPart,
     type Requirements,
@@ -24,7 +24,7 @@ import {
 } from "./manifest";
 
 /** The name of the backup from which each part is taken. */
-export type PartSources = ReadonlyMap<Part, string>;
+export type PartSources = ReadonlyMap<BackupPart, string>;
 
 /** Verified data of one part, from a backup or another host. */
 export interface Copy {
@@ -40,7 +40,7 @@ export interface OpenedBackup {
 }
 
 export type OpenParts = (
-    parts: readonly Part[],
+    parts: readonly BackupPart[],
     /** The name of a backup: later ones count only if there is no other. */
     asOf?: string,
 ) => Promise<OpenedBackup>;
@@ -50,7 +50,7 @@ export async function findSources(
     store: BackupStore,
     cluster: string,
     name: string | undefined,
-    parts: readonly Part[],
+    parts: readonly BackupPart[],
     asOf?: string,
 ): Promise<PartSources> {
     if (name !== undefined) return new Map(parts.map((part) => [part, name]));
@@ -58,7 +58,7 @@ export async function findSources(
     const timeOf = (folder = ""): string => parseBackupName(folder)?.time ?? "";
     const earlier = all.filter((folder) => timeOf(folder) <= timeOf(asOf));
     const names = parts.every((part) => findLatest(earlier, cluster, part) !== undefined) ? earlier : all;
-    const sources = new Map<Part, string>();
+    const sources = new Map<BackupPart, string>();
     for (const part of parts) {
         const latest = findLatest(names, cluster, part);
         if (latest !== undefined) sources.set(part, latest);
@@ -75,11 +75,11 @@ export async function findSources(
 export async function readEncrypted(
     store: BackupStore,
     name: string,
-): Promise<{ manifest: Manifest; files: ReadonlyMap<Part, Buffer> }> {
+): Promise<{ manifest: Manifest; files: ReadonlyMap<BackupPart, Buffer> }> {
     const path = `${store.location}/${name}`;
     const text = (await store.readFile(name, manifestName)).toString();
     const manifest = parseManifest(text, `${path}/${manifestName}`);
-    const readPart = async (part: Part): Promise<[Part, Buffer][]> => {
+    const readPart = async (part: BackupPart): Promise<[BackupPart, Buffer][]> => {
         const expected = manifest.parts[part];
         if (expected === undefined) return [];
         const file = await store.readFile(name, partFile(part));
@@ -119,7 +119,7 @@ export async function openBackups(
 }
 
 /** Anyone can write a manifest, but age protects the parts from changes: their facts must be the same. */
-function verifyFacts(manifest: Manifest, part: Part, contents: Facts): Facts {
+function verifyFacts(manifest: Manifest, part: BackupPart, contents: Facts): Facts {
     const facts = factsSchema.parse(contents);
     if (JSON.stringify(factsSchema.parse(manifest.parts[part]?.facts)) !== JSON.stringify(facts))
         throw new UserError(

@@ -10,7 +10,7 @@ import { decideRestore, type Decision } from "../rescue/decide";
 import { replacesCluster } from "./emptyCluster";
 import { finishAll } from "../rescue/finishAll";
 import { inspectMembers, packPart } from "../rescue/hosts";
-import { describeFacts, type HostPart, hostParts, type Part, partTitles, sha256 } from "../rescue/manifest";
+import { describeFacts, type HostPart, hostParts, type BackupPart, partTitles, sha256 } from "../rescue/manifest";
 import type { Copy, OpenParts } from "../rescue/openBackup";
 import type { ProgramSource } from "./supplyPrograms";
 import type { Progress } from "../rescue/progress";
@@ -100,7 +100,7 @@ export async function planRestore(
     const decide = (part: HostPart, copy = ""): Decision =>
         decideRestore(part, states.get(part) ?? new Map(), { ...request, copy, isOtherCluster });
     const lost = usedParts.filter((part) => decide(part).action !== "leave");
-    const needed: Part[] = survivor === undefined ? [...lost] : [];
+    const needed: BackupPart[] = survivor === undefined ? [...lost] : [];
     if (state === undefined) needed.push("pulumi");
     const backup =
         needed.length === 0

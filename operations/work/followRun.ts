@@ -1,5 +1,5 @@
 /** Follows one run of a job to its end. Metronome knows its result, Mesos its tasks. */
-import { adviseOnDockerUser } from "../../clients/mesos/dockerUser";
+import { adviseOnDockerUser } from "../../definitions/mesos/dockerUser";
 import type { MetronomeClient } from "../../clients/metronome/client";
 import { asNumber, asObject, type JsonObject, objectsIn } from "../../common/json";
 import { keepPolling } from "../../common/poll";

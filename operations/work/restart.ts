@@ -1,8 +1,8 @@
 /** Replaces the instances of an app or pod without a change of its definition, so that the stack has no drift afterwards. */
 import type { Accepted } from "../../clients/marathon/changes";
 import type { DefinitionKind, MarathonClient } from "../../clients/marathon/client";
-import type { App } from "../../clients/marathon/definitions";
-import { canExceedCount, isHealthIgnored, upgradeLimitsOf } from "../../clients/marathon/definitions/upgrade";
+import type { App } from "../../definitions/marathon";
+import { canExceedCount, isHealthIgnored, upgradeLimitsOf } from "../../definitions/marathon/upgrade";
 import type { DeploymentWatch, Outcome } from "../../clients/marathon/deploymentWatch";
 import { type Instance, listInstances } from "../../clients/marathon/instances";
 import { countOld } from "../../clients/marathon/progress";

@@ -1,6 +1,6 @@
 /** Decides which app gets an address that several want. It stays with the app that has it, for as long as that app asks for it. */
-import { listAddresses } from "../../clients/marathon/balancer/addresses";
-import { type BalancerFacts, readBalancerLabels } from "../../clients/marathon/balancer/labels";
+import { listAddresses } from "../../definitions/balancer/addresses";
+import { type BalancerFacts, readBalancerLabels } from "../../definitions/balancer/labels";
 import type { Service } from "./services";
 
 /** The app of each address. */

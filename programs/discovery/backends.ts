@@ -1,14 +1,14 @@
 /** Decides which ports of which apps the load balancer serves, and where. */
-import { formatPortAddress } from "../../clients/marathon/balancer/addresses";
+import { formatPortAddress } from "../../definitions/balancer/addresses";
 import {
     type BalancedPort,
     type BalancerFacts,
     type LabelFinding,
     portLabel,
     readBalancerLabels,
-} from "../../clients/marathon/balancer/labels";
-import { type CheckOptions, DEFAULT_CHECK } from "../../clients/marathon/balancer/ports";
-import type { Obstacle } from "../../clients/marathon/balancer/serving";
+} from "../../definitions/balancer/labels";
+import { type CheckOptions, DEFAULT_CHECK } from "../../definitions/balancer/ports";
+import type { Obstacle } from "../../clients/marathon/serving";
 import { type AddressHolders, assignAddresses } from "./addressHolders";
 import { addressOfPort } from "./endpoints";
 import type { Service, Task } from "./services";

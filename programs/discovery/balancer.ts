@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { promisify } from "node:util";
-import { listGroups } from "../../clients/marathon/balancer/labels";
+import { listGroups } from "../../definitions/balancer/labels";
 import { firstLine } from "../../common/errors";
 import { maskSecrets } from "../../common/masking";
 import { type AddressHolders, noteHolders } from "./addressHolders";

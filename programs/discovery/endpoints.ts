@@ -1,5 +1,5 @@
 /** Where clients reach the ports of a task. It depends on the network of its app. */
-import { portMappingsOf } from "../../clients/marathon/balancer/ports";
+import { portMappingsOf } from "../../definitions/balancer/ports";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 
 /** A task's addresses and ports. A balancer saves them to a file, so fields keep their names. */

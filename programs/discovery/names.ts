@@ -1,7 +1,7 @@
 /** DNS names of apps and of the leading master, in the scheme of Mesos-DNS. */
 import { isIPv4 } from "node:net";
 import type { DiscoveryReport } from "../../clients/discoveryReport";
-import { appLabel, shortenLabel } from "../../clients/marathon/dnsLabels";
+import { appLabel, shortenLabel } from "../../definitions/marathon/dnsLabels";
 import { addressOfPort } from "./endpoints";
 import type { Service } from "./services";
 

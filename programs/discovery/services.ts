@@ -1,5 +1,5 @@
 /** The ports and running tasks of Marathon's apps. A balancer saves them to a file, so fields keep their names. */
-import { type LabelledApp, portMappingsOf, readLabelledApp } from "../../clients/marathon/balancer/ports";
+import { type LabelledApp, portMappingsOf, readLabelledApp } from "../../definitions/balancer/ports";
 import { healthResultsOf } from "../../clients/marathon/taskHealth";
 import { asNumber, asObject, asString, isObject, type JsonObject, objectsIn } from "../../common/json";
 import { type Endpoints, readEndpoints } from "./endpoints";

@@ -1,5 +1,5 @@
 /** Reports how apps are served: what the loaded configuration gives them, and what HAProxy's checks of their tasks have found. */
-import { type AppServing, listBlocking, type Obstacle } from "../../clients/marathon/balancer/serving";
+import { type AppServing, listBlocking, type Obstacle } from "../../clients/marathon/serving";
 import { SharedReads } from "../../common/sharedReads";
 import { formatCount } from "../../common/wording";
 import type { Backend, RoutedApp } from "./backends";

@@ -1,5 +1,5 @@
-import type { ContainerDemand } from "../../clients/marathon/definitions";
-import { TASK_USER_PARAMETER } from "../../clients/mesos/dockerUser";
+import type { ContainerDemand } from "../../definitions/marathon";
+import { TASK_USER_PARAMETER } from "../../definitions/mesos/dockerUser";
 import type { Volume } from "./settings";
 
 export interface Container {

@@ -1,8 +1,16 @@
 /** What quotas let Mesos offer, apart from the room on an agent (`__generateOffers` in its hierarchical.cpp). */
-import type { Resources } from "../../clients/marathon/definitions";
-import { quotaRoleOf } from "../../clients/mesos/roles";
+import type { Resources } from "../../definitions/marathon";
+import { quotaRoleOf } from "../../definitions/mesos/roles";
 import type { AgentState, RoleState } from "../../clients/mesos/state";
-import { combine, fromQuantities, isNothing, NOTHING, shortfall, subtract, sum } from "../../clients/placement/amounts";
+import {
+    combine,
+    fromQuantities,
+    isNothing,
+    NOTHING,
+    shortfall,
+    subtract,
+    sum,
+} from "../../definitions/placement/amounts";
 
 /** A sum that tasks on all agents draw from. */
 export interface Budget {

@@ -2,10 +2,10 @@
  * Keeps room for work that returns sooner than jobs can finish there, such as a job that runs every minute, or an app that keeps crashing.
  * Such work shows only by its evictions: once it has room, it may start between two surveys. So the room is kept for growing periods.
  */
-import type { Resources } from "../../clients/marathon/definitions";
+import type { Resources } from "../../definitions/marathon";
 import type { AgentState } from "../../clients/mesos/state";
 import { groupBy } from "../../common/groupBy";
-import { add, combine, fitsInto, NOTHING, subtract, sum } from "../../clients/placement/amounts";
+import { add, combine, fitsInto, NOTHING, subtract, sum } from "../../definitions/placement/amounts";
 import type { Claim, Occupant } from "./room";
 import type { Waiting } from "./waiting";
 

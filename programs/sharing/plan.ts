@@ -2,9 +2,9 @@
  * Decides which workers make room for which waiting tasks. Each plan starts from what the servers report, so a framework that has just
  * taken over comes to the same result as its predecessor.
  */
-import type { Resources } from "../../clients/marathon/definitions";
+import type { Resources } from "../../definitions/marathon";
 import type { AgentState, RoleState } from "../../clients/mesos/state";
-import { EPSILON } from "../../clients/placement/amounts";
+import { EPSILON } from "../../definitions/placement/amounts";
 import { type Budget, listBudgets } from "./budgets";
 import { type Claim, type Occupant, type Policy, Room } from "./room";
 import { type Holder, Shares } from "./shares";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { readFrameworkLeader } from "../../clients/frameworkLeader";
 import type { Endpoint, HttpTimeouts } from "../../clients/http/group";
 import { MarathonClient } from "../../clients/marathon/client";
-import { isResident } from "../../clients/marathon/definitions/defaults";
+import { isResident } from "../../definitions/marathon/defaults";
 import { listInstances } from "../../clients/marathon/instances";
 import { findOwner } from "../../clients/mesos/taskOwner";
 import { MetronomeClient } from "../../clients/metronome/client";

@@ -1,8 +1,14 @@
 /** A model of the agents, in which room is found for one waiting task after the other. */
-import type { Capacity, Resources } from "../../clients/marathon/definitions";
-import { listUsableRoles, quotaRoleOf } from "../../clients/mesos/roles";
+import type { Capacity, Resources } from "../../definitions/marathon";
+import { listUsableRoles, quotaRoleOf } from "../../definitions/mesos/roles";
 import type { AgentState } from "../../clients/mesos/state";
-import { findBrokenConstraint, findExclusion, findLacking, findUsable, rolesOf } from "../../clients/placement/rule";
+import {
+    findBrokenConstraint,
+    findExclusion,
+    findLacking,
+    findUsable,
+    rolesOf,
+} from "../../definitions/placement/rule";
 import { groupBy } from "../../common/groupBy";
 import {
     add,
@@ -13,7 +19,7 @@ import {
     shortfall,
     subtract,
     sum,
-} from "../../clients/placement/amounts";
+} from "../../definitions/placement/amounts";
 import type { Budget } from "./budgets";
 import type { Waiting } from "./waiting";
 
@@ -48,7 +54,7 @@ export interface Claim {
     readonly occupants: readonly Occupant[];
 }
 
-interface Place {
+interface AgentRoom {
     readonly agent: AgentState;
     readonly occupants: readonly Occupant[];
     /** What earlier claims have freed, less what they take. */
@@ -57,7 +63,7 @@ interface Place {
 
 /** An agent as one kind of task sees it. */
 interface Candidate {
-    readonly place: Place;
+    readonly place: AgentRoom;
     readonly free: Capacity;
     /** The part of a task that no reservation covers, and that quotas therefore apply to. */
     readonly unreserved: Resources;
@@ -112,7 +118,7 @@ function chooseInOrder(
     return chosen;
 }
 
-function toCandidate(place: Place, { demand }: Waiting): Candidate[] {
+function toCandidate(place: AgentRoom, { demand }: Waiting): Candidate[] {
     const { total } = place.agent;
     const roles = rolesOf(demand);
     const free = findUsable(demand, place.agent.free);
@@ -141,15 +147,15 @@ function sortByPrice(occupants: Occupant[], { demand }: Waiting, { costOf }: Pol
 }
 
 /** Those whose room would count towards a budget: Mesos leaves out reservations and inactive agents. */
-function listRefunding({ agent: { trouble, free }, occupants }: Place): Occupant[] {
+function listRefunding({ agent: { trouble, free }, occupants }: AgentRoom): Occupant[] {
     if (trouble !== undefined) return [];
     const reserved = free.reserved ?? [];
     return occupants.filter(({ role }) => !reserved.some((part) => listUsableRoles([role]).includes(part.role)));
 }
 
 export class Room {
-    private readonly places: ReadonlyMap<string, Place>;
-    private readonly placesById: ReadonlyMap<string, Place>;
+    private readonly places: ReadonlyMap<string, AgentRoom>;
+    private readonly placesById: ReadonlyMap<string, AgentRoom>;
     private readonly leaving = new Set<Occupant>();
     private readonly searches = new Map<Waiting, { readonly candidates: Candidate[]; readonly placed: Capacity[] }>();
 

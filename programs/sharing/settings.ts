@@ -1,6 +1,6 @@
 /** What a framework is told about the rest of its site, so that its workers can make room. */
 import * as z from "zod";
-import type { ContainerSupport } from "../../clients/marathon/definitions";
+import type { ContainerSupport } from "../../definitions/marathon";
 import { pathSchema, roleSchema } from "../service/settings";
 
 export const DEFAULT_GRACE_SEC = 15;

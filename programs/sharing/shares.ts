@@ -1,6 +1,6 @@
 /** Fair shares of CPUs: between roles by their weights, and equal between the projects of a role. */
 import type { RoleState } from "../../clients/mesos/state";
-import { EPSILON } from "../../clients/placement/amounts";
+import { EPSILON } from "../../definitions/placement/amounts";
 import type { Occupant } from "./room";
 
 export interface Holder {

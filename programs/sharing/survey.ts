@@ -1,5 +1,5 @@
 /** Reads what is free on the site, and what waits. */
-import type { ContainerSupport } from "../../clients/marathon/definitions";
+import type { ContainerSupport } from "../../definitions/marathon";
 import { type AgentState, parseAgents, parseRoles, type RoleState } from "../../clients/mesos/state";
 import { lookUp } from "../../common/lookup";
 import type { MasterReader, Queue } from "./queues";

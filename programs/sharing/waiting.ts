@@ -1,6 +1,6 @@
 /** Work that waits for room, from the answers of Marathon, Metronome and the site's own frameworks. */
-import { type App, type Demand, demandOfApp, demandOfJob, demandOfPod } from "../../clients/marathon/definitions";
-import { type GpuPolicy, withGpuPolicy } from "../../clients/placement/rule";
+import { type App, type Demand, demandOfApp, demandOfJob, demandOfPod } from "../../definitions/marathon";
+import { type GpuPolicy, withGpuPolicy } from "../../definitions/placement/rule";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 
 /** Equal tasks that have no agent yet. */

@@ -2,9 +2,9 @@
  * Decides when a framework's workers yield: take no new job, finish what they have, and leave. They do so on agents that are being
  * drained, for fair turns, and by a deadline for urgent work. It has no side effects.
  */
-import type { Resources } from "../../clients/marathon/definitions";
+import type { Resources } from "../../definitions/marathon";
 import { groupBy } from "../../common/groupBy";
-import { fitsInto, subtract } from "../../clients/placement/amounts";
+import { fitsInto, subtract } from "../../definitions/placement/amounts";
 import { type KeptRoom, KeptRooms } from "./keptRooms";
 import { type Plan, planRoom } from "./plan";
 import type { Claim, Occupant } from "./room";

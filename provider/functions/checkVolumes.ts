@@ -1,6 +1,6 @@
 /** Tells a program which persistent volumes its changes would end. Changes nothing. */
 import type { MachineData } from "../../site/change/machineData";
-import type { ExpectedVolume } from "../../site/change/volumes/deployment";
+import type { ExpectedVolume } from "../../site/change/volumes/volumeUse";
 import { findLoss, type VolumeLoss } from "../../site/change/volumes/losses";
 import type { VolumeRisk } from "../../site/change/volumes/risks";
 import { setVerdict } from "../gate/consent";

@@ -1,5 +1,5 @@
 /** Refuses a second resource for the same app, job, quota or service port. Which one the server got would be left to chance. */
-import { listServicePorts } from "../../clients/marathon/definitions/conflicts";
+import { listServicePorts } from "../../definitions/marathon/conflicts";
 import { asObject, asString, UNKNOWN } from "../../common/json";
 import { nameOf } from "../urn";
 import type { Properties } from "../wire";

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { resolveLocalPath } from "../../clients/localPath";
 import type { Endpoint, HttpTimeouts } from "../../clients/http/group";
-import { askBalancers as askRealBalancers } from "../../clients/marathon/balancer/serving";
+import { askBalancers as askRealBalancers } from "../../clients/marathon/serving";
 import type { LockPatience } from "../../clients/marathon/changes";
 import { MarathonClient } from "../../clients/marathon/client";
 import { DeploymentWatch } from "../../clients/marathon/deploymentWatch";

@@ -1,9 +1,9 @@
 /** Running agents as the masters report them: a preview checks apps against them where the stack declares no agents. */
-import type { Capacity, Demand } from "../../clients/marathon/definitions";
-import { formatAttribute } from "../../clients/mesos/attributes";
+import type { Capacity, Demand } from "../../definitions/marathon";
+import { formatAttribute } from "../../definitions/mesos/attributes";
 import type { Agent, OperatorApi } from "../../clients/mesos/client";
-import { allowsAgent, allowsAnother } from "../../clients/placement/agents";
-import { rolesOf } from "../../clients/placement/rule";
+import { allowsAgent, allowsAnother } from "../../definitions/placement/agents";
+import { rolesOf } from "../../definitions/placement/rule";
 import { asNumber, asString, type JsonObject, asObject, objectsIn } from "../../common/json";
 import type { NumberRange } from "../../common/ranges";
 

@@ -6,10 +6,10 @@ import {
     instancesOf,
     keepAssignedPorts,
     type MarathonFacts,
-} from "../../clients/marathon/definitions";
-import { keepScale } from "../../clients/marathon/definitions/autoscaled";
-import { isResident } from "../../clients/marathon/definitions/defaults";
-import { outgrowsGroups } from "../../clients/marathon/definitions/upgrade";
+} from "../../definitions/marathon";
+import { keepScale } from "../../definitions/marathon/autoscaled";
+import { isResident } from "../../definitions/marathon/defaults";
+import { outgrowsGroups } from "../../definitions/marathon/upgrade";
 import { UNKNOWN } from "../../common/json";
 import { wasInterrupted } from "../../common/runContext";
 import { findDifferences, type Properties } from "../wire";

@@ -5,8 +5,8 @@
  */
 import type { Accepted, ChangeOptions } from "../../clients/marathon/changes";
 import type { DefinitionKind } from "../../clients/marathon/client";
-import { type App, classifyChange, instancesOf, keepAssignedPorts } from "../../clients/marathon/definitions";
-import { isResident } from "../../clients/marathon/definitions/defaults";
+import { type App, classifyChange, instancesOf, keepAssignedPorts } from "../../definitions/marathon";
+import { isResident } from "../../definitions/marathon/defaults";
 import {
     canExceedCount,
     hasHealthCheck,
@@ -15,7 +15,7 @@ import {
     outgrowsGroups,
     upgradeLimitsOf,
     withInstances,
-} from "../../clients/marathon/definitions/upgrade";
+} from "../../definitions/marathon/upgrade";
 import { isHealthy, type Outcome } from "../../clients/marathon/deploymentWatch";
 import { findServedDefinition, type Instance, listInstances, wipeInstances } from "../../clients/marathon/instances";
 import { countOld } from "../../clients/marathon/progress";

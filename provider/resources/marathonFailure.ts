@@ -1,8 +1,8 @@
 /** The error messages of a deployment that has failed. */
 import type { MarathonClient } from "../../clients/marathon/client";
-import { readDefaultUser } from "../../clients/marathon/definitions/server";
+import { readDefaultUser } from "../../definitions/marathon/server";
 import type { Outcome } from "../../clients/marathon/deploymentWatch";
-import { adviseOnDockerUser } from "../../clients/mesos/dockerUser";
+import { adviseOnDockerUser } from "../../definitions/mesos/dockerUser";
 import { formatCommand } from "../../common/commandText";
 import type { JsonObject } from "../../common/json";
 

@@ -1,5 +1,5 @@
 /** The few settings of a group itself. Its apps, pods and subgroups are never touched: the document that is sent does not name them. */
-import { absoluteId } from "../../clients/marathon/definitions";
+import { absoluteId } from "../../definitions/marathon";
 import { UserError } from "../../common/errors";
 import {
     type JsonObject,

@@ -1,5 +1,5 @@
 /** The inputs of an app or pod. */
-import type { App } from "../../clients/marathon/definitions";
+import type { App } from "../../definitions/marathon";
 import { asObject } from "../../common/json";
 import type { Properties } from "../wire";
 import { type BalancerInputs, parseBalancers } from "./marathonRoutes";

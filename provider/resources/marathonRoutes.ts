@@ -1,10 +1,10 @@
 /** An app's addresses at the load balancers: refuses those that it would not get, and waits until a deleted app has given them up. */
-import { listAppAddresses } from "../../clients/marathon/balancer/addresses";
-import { type BalancerFacts, findPlainLogins, readBalancerLabels } from "../../clients/marathon/balancer/labels";
-import { readLabelledApp } from "../../clients/marathon/balancer/ports";
-import type { AskBalancers, Balancers } from "../../clients/marathon/balancer/serving";
+import { listAppAddresses } from "../../definitions/balancer/addresses";
+import { type BalancerFacts, findPlainLogins, readBalancerLabels } from "../../definitions/balancer/labels";
+import { readLabelledApp } from "../../definitions/balancer/ports";
+import type { AskBalancers, Balancers } from "../../clients/marathon/serving";
 import type { MarathonClient } from "../../clients/marathon/client";
-import { type App, instancesOf } from "../../clients/marathon/definitions";
+import { type App, instancesOf } from "../../definitions/marathon";
 import { asString, isObject, type Json, type JsonObject, UNKNOWN } from "../../common/json";
 import { isRunFor } from "../../common/runContext";
 import { listRunning } from "./occupiedIds";

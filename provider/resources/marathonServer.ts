@@ -1,6 +1,6 @@
 /** How resources reach a Marathon server, and what the stack declares about it. */
 import type { Endpoint } from "../../clients/http/group";
-import type { AskBalancers } from "../../clients/marathon/balancer/serving";
+import type { AskBalancers } from "../../clients/marathon/serving";
 import type { MarathonClient } from "../../clients/marathon/client";
 import type { DeploymentWatch } from "../../clients/marathon/deploymentWatch";
 import type { OperatorApi } from "../../clients/mesos/client";

@@ -1,6 +1,6 @@
 /** What the engine's steps do with one app or pod. */
-import { sortLists } from "../../clients/definitions/compare";
-import { Findings } from "../../clients/definitions/finding";
+import { sortLists } from "../../definitions/compare";
+import { Findings } from "../../definitions/finding";
 import type { Accepted } from "../../clients/marathon/changes";
 import type { DefinitionKind } from "../../clients/marathon/client";
 import {
@@ -20,11 +20,11 @@ import {
     normalizeApp,
     normalizePod,
     unorderedAppFields,
-} from "../../clients/marathon/definitions";
-import { isAutoscaled, keepScale } from "../../clients/marathon/definitions/autoscaled";
-import { findReservationChanges } from "../../clients/marathon/definitions/reservation";
+} from "../../definitions/marathon";
+import { isAutoscaled, keepScale } from "../../definitions/marathon/autoscaled";
+import { findReservationChanges } from "../../definitions/marathon/reservation";
 import { isHealthy } from "../../clients/marathon/deploymentWatch";
-import { isMarkedAsRestored } from "../../clients/marathon/restoredLabel";
+import { isMarkedAsRestored } from "../../definitions/marathon/restoredLabel";
 import { refuseIfCancelled } from "../../common/cancellation";
 import { formatCommand } from "../../common/commandText";
 import { UserError } from "../../common/errors";

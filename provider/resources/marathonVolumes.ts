@@ -1,14 +1,14 @@
 /** Persistent volumes of apps and pods. Marathon deletes them, with their data, together with the app: it can neither rename nor move one. */
 import type { MarathonClient } from "../../clients/marathon/client";
-import { type App, classifyChange, keepAssignedPorts } from "../../clients/marathon/definitions";
-import { isResident } from "../../clients/marathon/definitions/defaults";
+import { type App, classifyChange, keepAssignedPorts } from "../../definitions/marathon";
+import { isResident } from "../../definitions/marathon/defaults";
 import type { OperatorApi } from "../../clients/mesos/client";
 import { listMarathonVolumes, listOrphans } from "../../clients/mesos/orphans";
 import { adviseConsent, type Effect } from "../../common/consent";
 import { UserError } from "../../common/errors";
 import { asObject, asString, formatValue, objectsIn } from "../../common/json";
 import { lookUp } from "../../common/lookup";
-import { listItemVolumes } from "../../site/change/volumes/deployment";
+import { listItemVolumes } from "../../site/change/volumes/volumeUse";
 import { allowsRemoval, allowsRemovalAnywhere, hasConsent, isEmptyApp, refuseLoss } from "../gate/consent";
 import { explainOrphanedVolumes } from "../gate/emptyQuorum";
 import { stackOf } from "../urn";

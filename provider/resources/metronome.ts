@@ -1,7 +1,7 @@
 /** Metronome's jobs and schedules. They are separate resources, because a job may have no schedule, and schedules change more often. */
 import { appendFileSync, mkdirSync } from "node:fs";
 import { dirname } from "node:path";
-import { changedFields } from "../../clients/definitions/compare";
+import { changedFields } from "../../definitions/compare";
 import type { Endpoint } from "../../clients/http/group";
 import type { MetronomeClient } from "../../clients/metronome/client";
 import {
@@ -13,9 +13,9 @@ import {
     scheduleToSend,
     normalizeSchedule,
     runsAsDeclared,
-} from "../../clients/metronome/definitions";
-import { type DependentJobs, describeMissedRuns } from "../../clients/metronome/dependents";
-import { checkJobVersion, fitsEveryVersion } from "../../clients/metronome/versions";
+} from "../../definitions/metronome";
+import { type DependentJobs, describeMissedRuns } from "../../definitions/metronome/dependents";
+import { checkJobVersion, fitsEveryVersion } from "../../definitions/metronome/versions";
 import { endWaitIfCancelled } from "../../common/cancellation";
 import { formatCommand } from "../../common/commandText";
 import { UserError } from "../../common/errors";

@@ -1,5 +1,5 @@
 /** Predicts which jobs miss a run because of the changes in a preview. The engine previews no deletion: the program reports those. */
-import { describeMissedRuns, findDependentJobs } from "../../clients/metronome/dependents";
+import { describeMissedRuns, findDependentJobs } from "../../definitions/metronome/dependents";
 import { formatValue, type JsonObject } from "../../common/json";
 import type { Context } from "./resource";
 

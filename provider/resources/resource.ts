@@ -1,5 +1,5 @@
 /** What a resource type must do, and what several of them share. The protocol is in `provider/server.ts`. */
-import type { Finding } from "../../clients/definitions/finding";
+import type { Finding } from "../../definitions/finding";
 import { firstLine } from "../../common/errors";
 import { formatIssue, formatIssues } from "../../common/issue";
 import type { Fact } from "../facts";

@@ -2,7 +2,7 @@
  * After `--replace` or under another name, a new resource takes over what the server has. The engine then deletes the old one, which is
  * the same thing. The plugin skips such a deletion, and the report does not show it.
  */
-import { stableText } from "../../clients/definitions/compare";
+import { stableText } from "../../definitions/compare";
 import { asObject, asString, formatValue, objectsIn } from "../../common/json";
 import type { Properties } from "../wire";
 

@@ -6,8 +6,8 @@
  */
 import { type Endpoint, HttpError } from "../../clients/http/group";
 import type { Accepted } from "../../clients/marathon/changes";
-import { type App, type Demand, demandOfApp, demandOfPod, maxExtraInstances } from "../../clients/marathon/definitions";
-import { outgrowsGroups } from "../../clients/marathon/definitions/upgrade";
+import { type App, type Demand, demandOfApp, demandOfPod, maxExtraInstances } from "../../definitions/marathon";
+import { outgrowsGroups } from "../../definitions/marathon/upgrade";
 import { explainDelay } from "../../clients/marathon/progress";
 import type { AppStatus } from "../../clients/marathon/status";
 import { MarathonTasks, type TasksOnAgent } from "../../clients/marathon/tasks";

@@ -2,10 +2,10 @@
  * Describes the fields of apps, pods, jobs and schedules in words, from the tables that check them. In the package schema, definitions
  * are open objects with a list of their fields.
  */
-import { type Field, type Fields, formatLimits } from "../../clients/definitions/fields";
-import { appFields } from "../../clients/marathon/definitions/appFields";
-import { podFields } from "../../clients/marathon/definitions/podFields";
-import { jobFields, scheduleFields } from "../../clients/metronome/definitions/fields";
+import { type Field, type Fields, formatLimits } from "../../definitions/fields";
+import { appFields } from "../../definitions/marathon/appFields";
+import { podFields } from "../../definitions/marathon/podFields";
+import { jobFields, scheduleFields } from "../../definitions/metronome/fields";
 
 /** For one value, and for several. */
 const TYPE_NAMES: Readonly<Record<Field["type"], readonly [string, string]>> = {

@@ -2,13 +2,13 @@
  * Generates the JSON Schema of definition files from the tables that check them. It accepts every file that the checks accept, and
  * leaves rules between fields to them. One schema serves all kinds, because a document's keys tell its kind, not its folder.
  */
-import type { Dialect, Field, Fields } from "../../clients/definitions/fields";
-import { appKeys } from "../../clients/definitions/files";
-import { BOOLEAN_REFERENCE, NUMBER_REFERENCE, REFERENCE } from "../../clients/definitions/references";
-import { appDialect, appFields } from "../../clients/marathon/definitions/appFields";
-import { groupDialect, groupFields } from "../../clients/marathon/definitions/group";
-import { podDialect, podFields } from "../../clients/marathon/definitions/podFields";
-import { jobDialect, jobFields, scheduleDialect, scheduleFields } from "../../clients/metronome/definitions/fields";
+import type { Dialect, Field, Fields } from "../../definitions/fields";
+import { appKeys } from "../../definitions/files";
+import { BOOLEAN_REFERENCE, NUMBER_REFERENCE, REFERENCE } from "../../definitions/references";
+import { appDialect, appFields } from "../../definitions/marathon/appFields";
+import { groupDialect, groupFields } from "../../definitions/marathon/group";
+import { podDialect, podFields } from "../../definitions/marathon/podFields";
+import { jobDialect, jobFields, scheduleDialect, scheduleFields } from "../../definitions/metronome/fields";
 import { escapePattern } from "../../common/formats/pattern";
 import { describeAllowed, describeIgnored } from "./definitionFields";
 

@@ -1,8 +1,8 @@
 /** Generates the TypeScript types of apps, pods, jobs and schedules from the tables that check them. */
-import type { Field, Fields } from "../../clients/definitions/fields";
-import { appFields } from "../../clients/marathon/definitions/appFields";
-import { podFields } from "../../clients/marathon/definitions/podFields";
-import { scheduleFields } from "../../clients/metronome/definitions/fields";
+import type { Field, Fields } from "../../definitions/fields";
+import { appFields } from "../../definitions/marathon/appFields";
+import { podFields } from "../../definitions/marathon/podFields";
+import { scheduleFields } from "../../definitions/metronome/fields";
 import { describeAllowed, describeIgnored, formatDefault, jobResourceFields } from "./definitionFields";
 
 const kinds: readonly { readonly name: string; readonly comment: string; readonly fields: Fields }[] = [

@@ -1,5 +1,5 @@
 /** What a change of an agent's settings means for Mesos. It is known at preview, from the old and the new plan. */
-import { type AttributeValue, formatAttribute, parseAttribute } from "../../clients/mesos/attributes";
+import { type AttributeValue, formatAttribute, parseAttribute } from "../../definitions/mesos/attributes";
 import { containsRanges, formatRanges } from "../../common/ranges";
 import { agentPaths } from "../plan/paths";
 import type { AgentDisk, AgentService, Service } from "../plan/types";

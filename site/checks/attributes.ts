@@ -1,5 +1,5 @@
 /** Attributes of agents: their names, and whether Mesos reads the values as they are meant. */
-import { formatAttribute, parseAttribute } from "../../clients/mesos/attributes";
+import { formatAttribute, parseAttribute } from "../../definitions/mesos/attributes";
 import { formatPath } from "../fieldPath";
 import type { PoolConfig, SiteConfig } from "../schema";
 import type { Report } from "./report";

@@ -1,5 +1,5 @@
 /** Values that examples and templates have in place of real ones. Only the placeholder itself is shown, never the text around it. */
-import type { Definition } from "../../clients/definitions/files";
+import type { Definition } from "../../definitions/files";
 import { groupBy } from "../../common/groupBy";
 import { type Issue, makeIssue } from "../../common/issue";
 import { isObject, type JsonObject } from "../../common/json";

@@ -1,5 +1,5 @@
 /** Settings that the stack file passes on to a program under the program's own names: flags of Mesos, settings of Marathon. */
-import { findReferences, referenceFormats } from "../../clients/definitions/references";
+import { findReferences, referenceFormats } from "../../definitions/references";
 import { formatPath } from "../fieldPath";
 import type { Report } from "./report";
 

@@ -1,5 +1,5 @@
 /** Deletions that make other jobs miss a run. The plugin reports other changes, but it does not see deletions in a preview. */
-import { dependenciesOf, describeMissedRuns, findDependentJobs } from "../../clients/metronome/dependents";
+import { dependenciesOf, describeMissedRuns, findDependentJobs } from "../../definitions/metronome/dependents";
 import { asString } from "../../common/json";
 import type { JobItem } from "../plan/workItems";
 import { isFileWork, isProgramWork } from "./record";

@@ -1,9 +1,9 @@
 /** Whether a stack's apps fit on its agents, now and without one zone, by the inputs of its resources. The report and the policy pack ask here. */
-import { type App, type Demand, demandOfApp, demandOfPod } from "../../clients/marathon/definitions";
-import { isResident } from "../../clients/marathon/definitions/defaults";
-import { roundAmount } from "../../clients/mesos/amounts";
-import { type EmptyAgent, packTasks, type Tasks } from "../../clients/placement/packing";
-import { type GpuPolicy, withGpuPolicy } from "../../clients/placement/rule";
+import { type App, type Demand, demandOfApp, demandOfPod } from "../../definitions/marathon";
+import { isResident } from "../../definitions/marathon/defaults";
+import { roundAmount } from "../../definitions/mesos/amounts";
+import { type EmptyAgent, packTasks, type Tasks } from "../../definitions/placement/packing";
+import { type GpuPolicy, withGpuPolicy } from "../../definitions/placement/rule";
 import { asObject, asString, UNKNOWN } from "../../common/json";
 import { parseRange } from "../../common/ranges";
 import { toCapacity } from "../plan/capacities";

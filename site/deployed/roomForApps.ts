@@ -9,16 +9,16 @@ import {
     keepAssignedPorts,
     normalizeApp,
     normalizePod,
-} from "../../clients/marathon/definitions";
-import { keepScale } from "../../clients/marathon/definitions/autoscaled";
-import type { Resources } from "../../clients/marathon/definitions/demand";
-import { RESOURCE_KEYS } from "../../clients/placement/amounts";
-import { withGpuPolicy } from "../../clients/placement/rule";
+} from "../../definitions/marathon";
+import { keepScale } from "../../definitions/marathon/autoscaled";
+import type { Resources } from "../../definitions/marathon/demand";
+import { RESOURCE_KEYS } from "../../definitions/placement/amounts";
+import { withGpuPolicy } from "../../definitions/placement/rule";
 import { isEncrypted, type RecordedResource } from "../../clients/pulumiState";
 import { asObject, isObject, type Json } from "../../common/json";
 import { agentCapacities } from "../plan/capacities";
 import { findAbsentHosts, listElasticPools, listPoolHosts } from "../plan/elastic";
-import { type EmptyAgent, packTasks, type Tasks } from "../../clients/placement/packing";
+import { type EmptyAgent, packTasks, type Tasks } from "../../definitions/placement/packing";
 import { findGpuPolicy } from "../plan/gpuPolicy";
 import type { SitePlan } from "../plan/types";
 import { listAllWork, type WorkPlan } from "../plan/work";

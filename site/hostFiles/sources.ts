@@ -3,7 +3,7 @@ import { readdirSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Issue, type IssueDetails, makeIssue } from "../../common/issue";
 import { asObject, isObject, type Json, type JsonObject } from "../../common/json";
-import type { Key, Place, Position } from "../../common/source/positions";
+import type { Key, SourcePlace, Position } from "../../common/source/positions";
 import { readSourceText } from "../../common/source/sourceFile";
 import { normalizeText, type SourceFault } from "../../common/source/text";
 import { YamlReader } from "../../common/source/yamlReader";
@@ -20,7 +20,7 @@ export interface Origin {
 export interface ListedHost {
     readonly entry: Json;
     /** @param keys the path of a field in the entry */
-    readonly findPlace: (keys: readonly Key[]) => Place;
+    readonly findPlace: (keys: readonly Key[]) => SourcePlace;
 }
 
 /** What one file adds to the site. */

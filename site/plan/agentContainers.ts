@@ -1,5 +1,5 @@
 /** What the containerizers of a pool need on its hosts, and how a rollout tests them. */
-import { TASK_USER_PARAMETER } from "../../clients/mesos/dockerUser";
+import { TASK_USER_PARAMETER } from "../../definitions/mesos/dockerUser";
 import { quoteForShell } from "../../common/formats/shell";
 import { renderTemplate } from "../render/templates";
 import type { Distribution, PoolConfig, SiteConfig } from "../schema";

@@ -1,7 +1,7 @@
 /** The load balancers that are asked whether they serve the site's apps. */
-import { ANY_BALANCER, listAppAddresses } from "../../clients/marathon/balancer/addresses";
-import { listGroups } from "../../clients/marathon/balancer/labels";
-import { readLabelledApp } from "../../clients/marathon/balancer/ports";
+import { ANY_BALANCER, listAppAddresses } from "../../definitions/balancer/addresses";
+import { listGroups } from "../../definitions/balancer/labels";
+import { readLabelledApp } from "../../definitions/balancer/ports";
 import { groupBy } from "../../common/groupBy";
 import { asString, type JsonObject } from "../../common/json";
 import { recordedDefinition, type StackState } from "../deployed/state";

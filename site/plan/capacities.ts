@@ -1,8 +1,8 @@
 /** Resources that the planned agents offer, and what they can run. */
-import { type Capacity, type ContainerSupport, listOfferedFeatures } from "../../clients/marathon/definitions";
-import { readAttributes } from "../../clients/mesos/attributes";
+import { type Capacity, type ContainerSupport, listOfferedFeatures } from "../../definitions/marathon";
+import { readAttributes } from "../../definitions/mesos/attributes";
 import { hasModules } from "../../clients/mesos/flags";
-import { fromQuantities } from "../../clients/placement/amounts";
+import { fromQuantities } from "../../definitions/placement/amounts";
 import type { PoolConfig, SiteConfig } from "../schema";
 import { totalDiskMiB } from "./agentResources";
 import type { AgentService } from "./hostSpec";

@@ -1,5 +1,5 @@
 /** Plans load balancers and name servers: programs that follow the apps of Marathon. */
-import { isWithinDomain } from "../../clients/marathon/balancer/labels";
+import { isWithinDomain } from "../../definitions/balancer/labels";
 import { parseRange } from "../../common/ranges";
 import type {
     BalancerSettings,

@@ -1,5 +1,5 @@
 /** The users of apps and jobs in Docker's containerizer, which ignores a task's user unless it gets a parameter. Pods never use it. */
-import { IMAGE_USER_PARAMETER, TASK_USER_PARAMETER } from "../../clients/mesos/dockerUser";
+import { IMAGE_USER_PARAMETER, TASK_USER_PARAMETER } from "../../definitions/mesos/dockerUser";
 import { type Issue, makeIssue } from "../../common/issue";
 import { asObject, type JsonObject, objectsIn, omitKeys } from "../../common/json";
 import { findDeployedDefinition, type StackState } from "../deployed/state";

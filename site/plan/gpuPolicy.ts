@@ -1,5 +1,5 @@
 /** Whether the site's schedulers start tasks without GPUs on agents that have some. */
-import type { GpuPolicy } from "../../clients/placement/rule";
+import type { GpuPolicy } from "../../definitions/placement/rule";
 
 interface Scheduler {
     readonly existing?: unknown;

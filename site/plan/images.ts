@@ -1,5 +1,5 @@
 /** The images that the Mesos containerizer will pull, and where it looks for them. */
-import { type Capacity, type Demand, listEligiblePools } from "../../clients/marathon/definitions";
+import { type Capacity, type Demand, listEligiblePools } from "../../definitions/marathon";
 import { locateMesosImage } from "../../common/imageName";
 import type { Issue } from "../../common/issue";
 import type { SiteConfig } from "../schema";

@@ -1,6 +1,6 @@
 /** What apps and pods need to know of their Marathon: its groups, its flags, and how its deployments are awaited. */
-import { factsFromFlags } from "../../clients/marathon/definitions";
-import type { GroupSettings } from "../../clients/marathon/definitions/group";
+import { factsFromFlags } from "../../definitions/marathon";
+import type { GroupSettings } from "../../definitions/marathon/group";
 import { type FromProgram, listGroups, type ProgramWork } from "../programWork";
 import type { SiteConfig } from "../schema";
 import { DEFAULT_CRASH_LOOP_SEC, listFeatures } from "./marathonDefaults";

@@ -1,5 +1,5 @@
 /** Secrets of the stack that masters and agents are given: `${secret:NAME}` in `flags`, and the logins of registries. */
-import { findReferences, replaceReferences } from "../../clients/definitions/references";
+import { findReferences, replaceReferences } from "../../definitions/references";
 import type { PoolConfig, SiteConfig } from "../schema";
 import { type Flags, jsonFile } from "./files";
 import { agentPaths } from "./paths";

@@ -1,6 +1,6 @@
 /** Plans the hosts of Marathon and Metronome. */
 import { renderSwitches } from "../../clients/marathon/flags";
-import { threadOptions } from "../../clients/metronome/versions";
+import { threadOptions } from "../../definitions/metronome/versions";
 import { quoteUnitArgument } from "../../common/formats/systemd";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";

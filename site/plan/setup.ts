@@ -1,8 +1,8 @@
 /** Plans `setup`: which of the site's own scripts run on each host, and in which order. */
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
-import { referenceFormats, replaceReferences } from "../../clients/definitions/references";
-import { describeUnknown, VALUE_UNKNOWN } from "../../clients/definitions/stackValues";
+import { referenceFormats, replaceReferences } from "../../definitions/references";
+import { describeUnknown, VALUE_UNKNOWN } from "../../definitions/stackValues";
 import { formatCommand } from "../../common/commandText";
 import { applyEscapes } from "../../common/formats/escapes";
 import { type Issue, makeIssue } from "../../common/issue";

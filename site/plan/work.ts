@@ -1,7 +1,7 @@
 /** Plans the site's work: apps, pods and jobs from files and programs, quotas, weights, reservations and maintenance windows. */
-import { type Definition, readDefinitions, type SourceFile } from "../../clients/definitions/files";
-import { omitDoubtful } from "../../clients/definitions/stackValues";
-import { demandOfApp, demandOfJob, demandOfPod, dependenciesOf } from "../../clients/marathon/definitions";
+import { type Definition, readDefinitions, type SourceFile } from "../../definitions/files";
+import { omitDoubtful } from "../../definitions/stackValues";
+import { demandOfApp, demandOfJob, demandOfPod, dependenciesOf } from "../../definitions/marathon";
 import { type Issue, makeIssue } from "../../common/issue";
 import type { JsonObject } from "../../common/json";
 import { checkDefinitions } from "../checks/definitions";

@@ -1,6 +1,6 @@
 /** Checks definitions of apps, pods and jobs: each one, all together, and against the resources of the agents. */
-import type { Definition } from "../../clients/definitions/files";
-import { type Finding, Findings, isRefused } from "../../clients/definitions/finding";
+import type { Definition } from "../../definitions/files";
+import { type Finding, Findings, isRefused } from "../../definitions/finding";
 import {
     type Capacity,
     checkFit,
@@ -13,8 +13,8 @@ import {
     inspectPod,
     listEligiblePools,
     type MarathonFacts,
-} from "../../clients/marathon/definitions";
-import { checkJobs, inspectJob } from "../../clients/metronome/definitions";
+} from "../../definitions/marathon";
+import { checkJobs, inspectJob } from "../../definitions/metronome";
 import { groupBy } from "../../common/groupBy";
 import { type Issue, makeIssue } from "../../common/issue";
 import { type JsonObject, objectsIn, omitKeys, formatValue } from "../../common/json";

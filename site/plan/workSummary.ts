@@ -1,5 +1,5 @@
 /** What `plan` lists of apps, pods and jobs. It has no commands or variables, which may hold passwords. */
-import { type Demand, demandOfApp, demandOfJob, demandOfPod } from "../../clients/marathon/definitions";
+import { type Demand, demandOfApp, demandOfJob, demandOfPod } from "../../definitions/marathon";
 import { asString, objectsIn } from "../../common/json";
 import type { CheckedItem, CheckedJobItem } from "./workItems";
 

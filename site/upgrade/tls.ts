@@ -1,5 +1,5 @@
 /** Servers that are deployed with less TLS than their `tls` gives by default. */
-import { ANY_BALANCER, formatPortAddress, listAppAddresses } from "../../clients/marathon/balancer/addresses";
+import { ANY_BALANCER, formatPortAddress, listAppAddresses } from "../../definitions/balancer/addresses";
 import { asObject, asString, type JsonObject } from "../../common/json";
 import { mesosLadder, type TlsLadder, zookeeperLadder } from "../change/tlsChange";
 import { hostUses } from "../checks/hostUses";

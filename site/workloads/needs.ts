@@ -1,5 +1,5 @@
 /** What a declared workload needs of the rest of its site. The core checks these needs against each other, and plans for them. */
-import type { Demand } from "../../clients/marathon/definitions";
+import type { Demand } from "../../definitions/marathon";
 import type { JsonObject } from "../../common/json";
 import type { SchedulerPlan, SecretPlan } from "../plan/types";
 import type { Placement } from "../ports";

@@ -1,5 +1,5 @@
 /** Checks the tasks of the workloads' frameworks against the pools, as apps and jobs are checked. */
-import { type Capacity, checkFit, Findings } from "../../clients/marathon/definitions";
+import { type Capacity, checkFit, Findings } from "../../definitions/marathon";
 import type { Issue } from "../../common/issue";
 import type { SiteConfig } from "../schema";
 import { listNeeds } from "./workload";

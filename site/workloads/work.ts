@@ -1,5 +1,5 @@
 /** How a workload reports its work to `status` and `why`. */
-import type { Demand } from "../../clients/marathon/definitions";
+import type { Demand } from "../../definitions/marathon";
 import type { ReleaseRow } from "../../clients/releases/row";
 import type { JsonObject } from "../../common/json";
 import type { WorkSubject } from "../../programs/pages/settings";

@@ -1,6 +1,6 @@
 /** A kind of work, as the core sees it. The core loops over the registry and names no workload. */
 import type { RecordedResource } from "../../clients/pulumiState";
-import type { Definition } from "../../clients/definitions/files";
+import type { Definition } from "../../definitions/files";
 import type { Issue } from "../../common/issue";
 import { Registry } from "../../common/registry";
 import type { DeclaredWork, DefinitionReport } from "../checks/definitions/work";

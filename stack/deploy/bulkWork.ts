@@ -1,6 +1,6 @@
 /** The part of `bulk.ts` that concerns apps, pods and groups: which of their steps can be marked, and the records of new ones. */
 import { plainSecret, type RecordedResource } from "../../clients/pulumiState";
-import { isResident } from "../../clients/marathon/definitions/defaults";
+import { isResident } from "../../definitions/marathon/defaults";
 import { asObject, asString, isObject, type Json, omitKeys, UNKNOWN } from "../../common/json";
 import { HIDDEN, INTENDED } from "../../provider/intended";
 import type { Step } from "../preview/steps";

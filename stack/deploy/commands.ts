@@ -20,7 +20,7 @@ import { askForPassphrase, isInTerminal } from "../passphrase";
 import type { EngineEvent } from "../preview/events";
 import { PulumiStack } from "../pulumiStack";
 import { checkCheckout, deploy, DeploymentRefused, type DeployRequest } from "./deploy";
-import { type Deployment, parseScope, parseUp } from "./deployment";
+import { type UpRequest, parseScope, parseUp } from "./deployment";
 import { checkDestroy } from "./destroyCheck";
 import { hasPlan, runInView, type UpDisplay } from "./display";
 import { preparePreview, recover } from "./interrupted";
@@ -48,7 +48,7 @@ async function requirePassphrase(
         : {};
 }
 
-function wantsOwnDisplay({ isPlain, isInteractive, args }: Deployment): boolean {
+function wantsOwnDisplay({ isPlain, isInteractive, args }: UpRequest): boolean {
     const { PULUMI_MESOS_DISPLAY: chosen = "", TERM } = process.env;
     if (!["", "pulumi"].includes(chosen))
         throw new DeploymentRefused(
@@ -78,7 +78,7 @@ function openStack(prepared: StackRun, env: NodeJS.ProcessEnv) {
 }
 
 async function deployOnStack(
-    deployment: Deployment,
+    deployment: UpRequest,
     prepared: StackRun,
     options: GuardOptions,
     verb = "up",
@@ -167,7 +167,7 @@ export const runGuarded = (args: readonly string[], options: GuardOptions): Prom
 /** The same for a deployment that the pipeline has built. Its branch is what the site should be, and it has checked the plan. */
 export function runDeployment(
     { folder, stack }: StackLocation,
-    deployment: Deployment,
+    deployment: UpRequest,
     options: GuardOptions,
 ): Promise<ForegroundResult> {
     const args = deployment.args.toSpliced(1, 0, "-C", folder, "-s", stack);

@@ -7,7 +7,7 @@ export interface RunScope {
     readonly isRefreshed: boolean;
 }
 
-export interface Deployment extends RunScope {
+export interface UpRequest extends RunScope {
     /** For the engine, beginning with `up`. */
     readonly args: readonly string[];
     /** The engine asks no question. */
@@ -31,7 +31,7 @@ export const parseScope = (given: EngineArguments): RunScope => ({
     isRefreshed: given.command === "refresh" || hasFlag(given, "--refresh", "r"),
 });
 
-export function parseUp(args: readonly string[], given: EngineArguments): Deployment {
+export function parseUp(args: readonly string[], given: EngineArguments): UpRequest {
     const skipsPreview = hasFlag(given, "--skip-preview", "f");
     const skipsQuestions = /^(true|1)$/i.test(process.env["PULUMI_SKIP_CONFIRMATIONS"] ?? "");
     return {
@@ -72,7 +72,7 @@ export const formatSelection = ({ targets, excluded = [], isRefreshed = false }:
  *
  * @param options further ones of the engine, which select nothing
  */
-export function createDeployment(selection: Selection = {}, options: readonly string[] = []): Deployment {
+export function createDeployment(selection: Selection = {}, options: readonly string[] = []): UpRequest {
     const { targets = [], excluded = [], isRefreshed = false } = selection;
     const isTargeted = targets.length + excluded.length > 0;
     return {

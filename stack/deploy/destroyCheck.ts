@@ -8,7 +8,7 @@ import { formatDataLoss, formatDataRefusal, nameData } from "../../provider/gate
 import { readVolumeAccess } from "../../provider/volumes/access";
 import { liveVolumeSources, takeInventory, type VolumeSources } from "../../provider/volumes/inventory";
 import { listMachineData, type MachineData } from "../../site/change/machineData";
-import { listExpectedVolumes, readDeployment } from "../../site/change/volumes/deployment";
+import { listExpectedVolumes, readVolumeUse } from "../../site/change/volumes/volumeUse";
 import { adviseOnLosses, findLoss, formatConfirmedLoss, formatRefusal } from "../../site/change/volumes/losses";
 import { findVolumeRisks } from "../../site/change/volumes/risks";
 import { planWorkData } from "../../site/plan/workData";
@@ -44,8 +44,8 @@ async function checkVolumes(
     site: Consents,
     sources: VolumeSources,
 ): Promise<string[]> {
-    const deployment = readDeployment(resources);
-    const risks = findVolumeRisks(deployment, readDeployment([]));
+    const deployment = readVolumeUse(resources);
+    const risks = findVolumeRisks(deployment, readVolumeUse([]));
     if (risks.length === 0) return [];
     const inventory = await takeInventory(
         sources,

@@ -20,7 +20,7 @@ import type { EngineEvent } from "../preview/events";
 import { readPreview } from "../preview/steps";
 import { type Changes, isLargeSite, LARGE_STACK_APPS, markResources, planWrites } from "./bulk";
 import { EVENT_FILE_OPTION, openEventFile, readEvents } from "./changeSummary";
-import { APPROVALS, type Deployment } from "./deployment";
+import { APPROVALS, type UpRequest } from "./deployment";
 import { hasPlan, runInView, type UpDisplay } from "./display";
 import { composeMessage } from "./lastDeployment";
 
@@ -110,7 +110,7 @@ function declaresManyApps({ folder, name }: StackCommands): boolean {
 }
 
 /** An ordinary run for a few targets. */
-async function runPrelude({ args }: Deployment, targets: readonly string[], up: PlannedUp): Promise<ForegroundResult> {
+async function runPrelude({ args }: UpRequest, targets: readonly string[], up: PlannedUp): Promise<ForegroundResult> {
     const { stack, run, env, display } = up;
     const all = args.toSpliced(
         1,
@@ -131,7 +131,7 @@ const UNMARKED = ["--yes", "--skip-preview"];
 const LOCK_LOST: PreparedUp = { kind: "ended", result: { code: 1, stderr: "" } };
 
 async function markSteps(
-    deployment: Deployment,
+    deployment: UpRequest,
     changes: Changes,
     up: PlannedUp,
     mayRunPrelude = true,
@@ -156,7 +156,7 @@ async function markSteps(
 }
 
 /** Previews and asks in the engine's place, and marks hosts and apps if they can be changed in bulk. */
-export async function prepareUp(deployment: Deployment, up: PlannedUp): Promise<PreparedUp> {
+export async function prepareUp(deployment: UpRequest, up: PlannedUp): Promise<PreparedUp> {
     const { stack, state } = up;
     const { args, isPlain, isApproved } = deployment;
     const mayMark = state !== undefined && isPlain && process.env["PULUMI_SKIP_CHECKPOINTS"] === undefined;

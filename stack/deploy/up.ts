@@ -5,7 +5,7 @@ import type { ForegroundResult, StackRun } from "../engine/run";
 import type { StackCommands, StackState } from "../engine/stackCommands";
 import type { Changes } from "./bulk";
 import { describeChanges, EVENT_FILE_OPTION, noteUpdate, openEventFile, readUpdates } from "./changeSummary";
-import type { Deployment } from "./deployment";
+import type { UpRequest } from "./deployment";
 import { type RunEnd, runInView, type UpDisplay } from "./display";
 import { announceLeftovers, clearCreations, listPendingCreations, recover, type Recovery } from "./interrupted";
 import { composeMessage } from "./lastDeployment";
@@ -43,7 +43,7 @@ interface EndedEngine extends UpResult {
  * What a killed run has begun is recorded before the update, and what it has left is removed afterwards. Outside a terminal, the stack's
  * outputs are left out and a summary ends the run, unless it prints JSON.
  */
-export async function runUp(deployment: Deployment, up: UpRun): Promise<UpResult> {
+export async function runUp(deployment: UpRequest, up: UpRun): Promise<UpResult> {
     const { stack, display, isLockStale } = up;
     const recovery = await stack.passStaleLock(() => recover(stack, deployment), isLockStale);
     const { code, stderr, before } = recovery;
@@ -68,7 +68,7 @@ async function removeLeftovers(stack: StackCommands, result: UpResult): Promise<
 }
 
 async function runEngine(
-    deployment: Deployment,
+    deployment: UpRequest,
     { stack, run, isLockLost, isCaptured = false, ...options }: UpRun,
     { before, context: recovered, ...recovery }: Recovery,
 ): Promise<EndedEngine> {

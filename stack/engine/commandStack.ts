@@ -106,12 +106,12 @@ async function findPluginsInState(stack: CommandStack, query: QueryEngine): Prom
 
 /** @returns none if the state cannot be read, which the engine then reports */
 export async function readResources(stack: CommandStack, query: QueryEngine): Promise<readonly RecordedResource[]> {
-    type Deployment = { readonly resources?: readonly RecordedResource[] } | undefined;
+    type ExportedState = { readonly resources?: readonly RecordedResource[] } | undefined;
     const text = readLocalState(stack) ?? (await exportState(stack, query));
     try {
         const { checkpoint, deployment } = JSON.parse(text) as {
-            checkpoint?: { latest: Deployment };
-            deployment: Deployment;
+            checkpoint?: { latest: ExportedState };
+            deployment: ExportedState;
         };
         return (checkpoint?.latest ?? deployment)?.resources ?? [];
     } catch {

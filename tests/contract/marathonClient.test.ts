@@ -3,7 +3,7 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { MarathonClient } from "../../clients/marathon/client";
 import { isHealthy } from "../../clients/marathon/deploymentWatch";
-import { type App, factsFromInfo } from "../../clients/marathon/definitions";
+import { type App, factsFromInfo } from "../../definitions/marathon";
 import { type Exchange, exchanges, noRecordings } from "./recordings";
 
 /** Answers every request with one recorded answer. */

@@ -7,7 +7,7 @@ import {
     type MarathonFacts,
     normalizeApp,
     normalizePod,
-} from "../../clients/marathon/definitions";
+} from "../../definitions/marathon";
 import { corpus, exchanges, noRecordings } from "./recordings";
 
 const server = (role: string): MarathonFacts => ({ role, features: [] });

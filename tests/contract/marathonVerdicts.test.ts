@@ -7,7 +7,7 @@ import {
     isRefused,
     type MarathonFacts,
     predictRefusal,
-} from "../../clients/marathon/definitions";
+} from "../../definitions/marathon";
 import { type Answer, comparable, corpus, exchanges, noRecordings, type Sample } from "./recordings";
 
 const features = ["vips", "task_killing", "external_volumes", "secrets", "gpu_resources"];

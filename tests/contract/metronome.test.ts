@@ -1,11 +1,5 @@
 /** What the real Metronome refused, took and made of it, recorded. Of its refusals only status and path are facts. */
-import {
-    checkJob,
-    checkSchedule,
-    normalizeJob,
-    normalizeSchedule,
-    predictRefusal,
-} from "../../clients/metronome/definitions";
+import { checkJob, checkSchedule, normalizeJob, normalizeSchedule, predictRefusal } from "../../definitions/metronome";
 import { corpus, exchanges, noRecordings } from "./recordings";
 
 const at = Date.UTC(2026, 10, 25);

@@ -8,9 +8,9 @@ import {
     Findings,
     normalizeApp,
     normalizePod,
-} from "../../clients/marathon/definitions";
-import type { Capacity } from "../../clients/placement/agents";
-import { addTask, findExclusion, findLacking, findUsable, withGpuPolicy } from "../../clients/placement/rule";
+} from "../../definitions/marathon";
+import type { Capacity } from "../../definitions/placement/agents";
+import { addTask, findExclusion, findLacking, findUsable, withGpuPolicy } from "../../definitions/placement/rule";
 import { asObject, type JsonObject } from "../../common/json";
 import { agentCapacities } from "../../site/plan/capacities";
 import { findGpuPolicy } from "../../site/plan/gpuPolicy";

@@ -5,7 +5,7 @@ import { findQueueEntry } from "../../operations/diagnose/launchQueue";
 import { readApp } from "../../operations/diagnose/reasons/app";
 import { explainJob } from "../../operations/diagnose/reasons/job";
 import { readPod } from "../../operations/diagnose/reasons/pod";
-import { explainWorkload } from "../../operations/diagnose/reasons/workload";
+import { explainWorkload } from "../../operations/diagnose/reasons/appOrPod";
 import { exchanges } from "./recordings";
 
 function answerTo(server: string, name: string): JsonObject {

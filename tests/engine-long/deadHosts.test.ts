@@ -1,7 +1,7 @@
 /** Hosts that do not answer: agents stay pending, a quorum refuses, and a lost member is replaced. The tests go on from each other. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Report } from "../../operations/report/report";
+import type { ChangeReport } from "../../operations/report/report";
 import { type Site, siteOf, Stack } from "../engine/stack";
 
 const lab = siteOf("lab/Pulumi.lab.yaml");
@@ -22,9 +22,9 @@ const markOffline = (offline: string[]): void => change("hosts", { "bm[4-6]": { 
 const succeeded = { ok: true, text: expect.any(String) as string };
 const readState = (): string => readFileSync(join(stack.dir, "state/.pulumi/stacks/pulumi-mesos/test.json"), "utf8");
 
-function report(...args: string[]): Report & { status: number | null } {
+function report(...args: string[]): ChangeReport & { status: number | null } {
     const { status, stdout } = stack.tool("report", "--json", "-", ...args);
-    return { ...(JSON.parse(stdout) as Report), status };
+    return { ...(JSON.parse(stdout) as ChangeReport), status };
 }
 
 beforeAll(() => {

@@ -4,7 +4,7 @@
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Report } from "../../operations/report/report";
+import type { ChangeReport } from "../../operations/report/report";
 import { resourcesWithVolume } from "../fakes/volumes";
 import { type Site, siteOf, Stack } from "../engine/stack";
 
@@ -33,7 +33,7 @@ afterAll(() => stack.remove());
 
 interface Told {
     readonly status: number | null;
-    readonly report: Report;
+    readonly report: ChangeReport;
     readonly page: string;
     /** What is to be read without unfolding anything. */
     readonly words: number;
@@ -51,7 +51,7 @@ function tell(name: string, site: Site): Told {
     }
     expect(stack.done()).toEqual([]);
     const unfolded = page.replace(/<!--.*?-->|<\/summary>.*?<\/details>/gs, "").match(/[^\s|]*\w[^\s|]*/g) ?? [];
-    return { status, page, report: JSON.parse(readFileSync(json, "utf8")) as Report, words: unfolded.length };
+    return { status, page, report: JSON.parse(readFileSync(json, "utf8")) as ChangeReport, words: unfolded.length };
 }
 
 /** Who reads calmly reads some 240 words a minute. */

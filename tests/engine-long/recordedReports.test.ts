@@ -4,7 +4,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import type { Report } from "../../operations/report/report";
+import type { ChangeReport } from "../../operations/report/report";
 import { factOf, parseEvents } from "../../stack/preview/events";
 import { type Services, startServices } from "../engine/services";
 import { type Site, siteOf, Stack } from "../engine/stack";
@@ -26,7 +26,7 @@ let site: Site;
 
 interface Run {
     readonly status: number | null;
-    readonly report: Report;
+    readonly report: ChangeReport;
     readonly page: string;
     readonly stderr: string;
     /** Kinds of the facts in the saved event log. */
@@ -56,7 +56,7 @@ function report(name: string, ...args: string[]): Run {
         status,
         stderr,
         facts: new Set(diagnostics.flatMap((one) => factOf(one)?.kind ?? [])),
-        report: JSON.parse(readFileSync(json, "utf8")) as Report,
+        report: JSON.parse(readFileSync(json, "utf8")) as ChangeReport,
         page: readFileSync(page, "utf8"),
     };
 }

@@ -1,7 +1,7 @@
 /** The policy pack on the real engine: what it refuses, what it only says, and how a site tunes it. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Report } from "../../operations/report/report";
+import type { ChangeReport } from "../../operations/report/report";
 import { type Services, startServices } from "./services";
 import { labWith, type Site, Stack, TOKEN } from "./stack";
 
@@ -49,7 +49,7 @@ test("a report has the violations under a site's own settings, and names a plain
     const options = ["--look", "no", "--json", "-", "--policy-pack", pack, "--policy-pack-config", config];
     const { status, stdout, stderr } = stack.tool("report", ...options);
     expect(status).toBe(1);
-    const { dangers } = JSON.parse(stdout) as Report;
+    const { dangers } = JSON.parse(stdout) as ChangeReport;
     expect(dangers.flatMap(({ kind, text }) => (kind === "policy" ? text : [])).join("\n")).toMatch(
         /no-plain-secret \(mandatory\): .*: MAIL_PASSWORD is plain text/,
     );

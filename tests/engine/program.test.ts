@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { Report } from "../../operations/report/report";
+import type { ChangeReport } from "../../operations/report/report";
 import { COMMAND_FILE } from "./command";
 import { MARATHON_PASSWORD, ProgramSite } from "./programSite";
 import { RUNS } from "./programVerbs";
@@ -53,10 +53,10 @@ test("the stack has the outputs of a stack file's, in which only the secrets are
     for (const secret of [token, MARATHON_PASSWORD]) expect(stack.readState()).not.toContain(secret);
 });
 
-async function report(changes: Record<string, unknown>): Promise<Report> {
+async function report(changes: Record<string, unknown>): Promise<ChangeReport> {
     site.declare(changes);
     const { text } = await site.run("report", "-s", "test", "--json");
-    return JSON.parse(text.slice(text.indexOf("{"), text.lastIndexOf("}") + 1)) as Report;
+    return JSON.parse(text.slice(text.indexOf("{"), text.lastIndexOf("}") + 1)) as ChangeReport;
 }
 
 test("the report names the jobs that a new seed costs, and a renamed app in one line", async () => {

@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { listTree } from "../../common/listTree";
-import type { Report } from "../../operations/report/report";
+import type { ChangeReport } from "../../operations/report/report";
 import { factOf, parseEvents } from "../../stack/preview/events";
 import { type Services, startServices } from "./services";
 import { findLabSecrets, LAB, type Site, Stack } from "./stack";
@@ -24,7 +24,7 @@ function report(...args: string[]) {
     return {
         status,
         facts: new Set(diagnostics.flatMap((one) => factOf(one)?.kind ?? [])),
-        report: JSON.parse(read("json")) as Report,
+        report: JSON.parse(read("json")) as ChangeReport,
         page: read("md"),
     };
 }

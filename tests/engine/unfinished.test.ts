@@ -1,5 +1,5 @@
 /** Steps that fail half-way are recorded as begun: the next run compares with what is really there, whatever the stack file declares. */
-import type { Report } from "../../operations/report/report";
+import type { ChangeReport } from "../../operations/report/report";
 import { type Services, startServices } from "./services";
 import { LAB, labWith, type Site, Stack } from "./stack";
 
@@ -59,7 +59,7 @@ test("an app, a changed host and a new host that do not get healthy are undone w
     stack.done();
     declare();
     stack.writeDefinition("apps/web.json", app);
-    const { dangers } = JSON.parse(stack.tool("report", "--look", "no", "--json").stdout) as Report;
+    const { dangers } = JSON.parse(stack.tool("report", "--look", "no", "--json").stdout) as ChangeReport;
     expect(dangers.flatMap(({ kind, text }) => (kind === "unfinished" ? text : [])).join()).toMatch(
         /the last change failed half-way, and this run continues it: .*agent-bm6 \(bm6: health: /,
     );

@@ -1,7 +1,7 @@
 /** Changes that lose persistent volumes, by the real engine: refused before anything is touched, and possible with the printed fix. */
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Report } from "../../operations/report/report";
+import type { ChangeReport } from "../../operations/report/report";
 import { appWithVolume, resourcesWithVolume } from "../fakes/volumes";
 import { type Services, startServices } from "./services";
 import { labWith, type Result, type Site, Stack } from "./stack";
@@ -58,7 +58,7 @@ test("the report of less memory names the volume", () => {
     const files = ["--json", json, "--markdown", "/dev/null", "--save-events", events];
     expect(stack.tool("report", "--look", "no", ...files).status).toBe(1);
     expect(readFileSync(events, "utf8")).toMatch(/pulumi-mesos fact: .*volumeLoss/);
-    expect((JSON.parse(readFileSync(json, "utf8")) as Report).dangers).toContainEqual({
+    expect((JSON.parse(readFileSync(json, "utf8")) as ChangeReport).dangers).toContainEqual({
         kind: "data",
         text: `persistent volumes would be lost, because the agent on bm4 gets a new id (mem decreases from 512 to 500): ${VOLUME}`,
     });

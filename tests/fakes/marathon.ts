@@ -1,6 +1,6 @@
 /** The lab's Marathon on a loopback port, with a store in memory and an `InstantRunner` in place of Mesos. */
 import type { Server } from "node:http";
-import type { MarathonFacts } from "../../clients/marathon/definitions";
+import type { MarathonFacts } from "../../definitions/marathon";
 import { MarathonApi } from "../../lab/marathon/api";
 import { Events } from "../../lab/marathon/events";
 import { type ApiRequest, type ApiResponse, type RequestHandler, createApiServer } from "../../lab/marathon/http";

@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { wantsTour } from "../../cli/demo/cli";
+import { wantsTour } from "../../cli/demo/command";
 import { rollingEdits, withEdits } from "../../cli/demo/edits";
 import { STACK_FILE, useOwnBackend, useOwnHome, writeSimulatedProject } from "../../cli/demo/project";
 import { describeSite } from "../../cli/demo/story";

@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { renderText } from "../../cli/reportText";
-import { createReport, type Report } from "../../operations/report/report";
+import { createReport, type ChangeReport } from "../../operations/report/report";
 import { renderMarkdown, renderReportPage } from "../../operations/report/reportPage";
 import { type EngineEvent, parseEvents } from "../../stack/preview/events";
 import { readPreview } from "../../stack/preview/steps";
@@ -14,7 +14,7 @@ import { readPreview } from "../../stack/preview/steps";
 const readEvents = (name: string): EngineEvent[] =>
     parseEvents(gunzipSync(readFileSync(join(__dirname, "report", `${name}.events.gz`))).toString("utf8"));
 
-const reportFrom = (name: string): Report => createReport(readPreview(readEvents(name)));
+const reportFrom = (name: string): ChangeReport => createReport(readPreview(readEvents(name)));
 
 test.each(["first", "none", "change", "blind", "unreachable", "fault"])("the page of preview %s", (name) => {
     expect(renderMarkdown(reportFrom(name))).toMatchSnapshot();

@@ -6,7 +6,7 @@ import fc from "fast-check";
 import { parsers } from "prettier/plugins/markdown";
 import { formatMarkdown } from "../../operations/report/markdownText";
 import { codeSpans, listItem, paragraph, tableBlock } from "../../operations/report/pageBlocks";
-import { createReport, type Report } from "../../operations/report/report";
+import { createReport, type ChangeReport } from "../../operations/report/report";
 import { renderMarkdown } from "../../operations/report/reportPage";
 import { parseEvents } from "../../stack/preview/events";
 import { readPreview } from "../../stack/preview/steps";
@@ -20,10 +20,10 @@ interface MarkdownNode {
 const flatten = (node: MarkdownNode): MarkdownNode[] => [node, ...(node.children ?? []).flatMap(flatten)];
 
 /** Adds a text to every string but those of enumerations. @returns the page's elements, and its mentions */
-async function readMarkup(report: Report, added: string): Promise<string[]> {
+async function readMarkup(report: ChangeReport, added: string): Promise<string[]> {
     const changed = JSON.parse(JSON.stringify(report), (key, value: unknown) =>
         typeof value === "string" && !["kind", "change", "action"].includes(key) ? `${value} ${added} x` : value,
-    ) as Report;
+    ) as ChangeReport;
     const root = (await parsers.markdown.parse(renderMarkdown(changed, Infinity), {} as never)) as MarkdownNode;
     return flatten(root).flatMap(({ type, value = "" }) => {
         if (type === "html") return value.match(/<\/?\w+|@\w+/g) ?? [];

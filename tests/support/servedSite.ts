@@ -5,7 +5,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, get, type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { askBalancers } from "../../clients/marathon/balancer/serving";
+import { askBalancers } from "../../clients/marathon/serving";
 import { MarathonClient } from "../../clients/marathon/client";
 import { asObject, asString, type JsonObject, omitUndefined } from "../../common/json";
 import { addServing } from "../../operations/observe/work/serving";

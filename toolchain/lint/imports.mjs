@@ -15,6 +15,7 @@ const layers = [
     "site",
     "programs",
     "clients",
+    "definitions",
     "common",
 ];
 
@@ -73,7 +74,8 @@ const forbidden = [
         to: { path: "^programs/", pathNot: "/settings\\.ts$" },
     },
     {
-        comment: "A workload's program runs on hosts: it may import only from programs/, clients/ and common/.",
+        comment:
+            "A workload's program runs on hosts: it may import only from programs/, clients/, definitions/ and common/.",
         from: { path: "^workloads/([^/]+)/program/" },
         to: { path: anyOf(folders(layers.slice(0, layers.indexOf("programs")))), pathNot: "^workloads/$1/program/" },
     },

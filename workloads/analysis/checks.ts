@@ -1,5 +1,5 @@
 /** `workloads.analysis` against the site's services and pools. */
-import { isWithinDomain } from "../../clients/marathon/balancer/labels";
+import { isWithinDomain } from "../../definitions/balancer/labels";
 import { groupBy } from "../../common/groupBy";
 import { suggestName } from "../../common/nearest";
 import { countNumbers, parseRange } from "../../common/ranges";

@@ -1,5 +1,5 @@
 /** JupyterLabs that are deployed without TLS. */
-import { portLabel } from "../../clients/marathon/balancer/labels";
+import { portLabel } from "../../definitions/balancer/labels";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { asObject } from "../../common/json";
 import { isWork, recordedDefinition, recordedId } from "../../site/deployed/state";

@@ -1,6 +1,6 @@
 /** Interactive analysis: the framework's hosts, a JupyterLab app for each user, and what notebooks and workers need on agents. */
-import type { Definition } from "../../clients/definitions/files";
-import { NO_PORT, portLabel } from "../../clients/marathon/balancer/labels";
+import type { Definition } from "../../definitions/files";
+import { NO_PORT, portLabel } from "../../definitions/balancer/labels";
 import { type JsonObject, omitUndefined } from "../../common/json";
 import { agentShapes } from "../../site/plan/agents";
 import { planBalancerTls } from "../../site/plan/balancerTls";

@@ -1,5 +1,5 @@
 /** Reads the framework's `/status.json`. */
-import type { Demand } from "../../clients/marathon/definitions";
+import type { Demand } from "../../definitions/marathon";
 import { expandNames } from "../../site/plan/hosts";
 import type { SiteConfig } from "../../site/schema";
 import type { MissingTasks } from "../../site/workloads/needs";

@@ -1,5 +1,5 @@
 /** Warns when a production that does not give way can keep other declared work from starting. */
-import { type Demand, demandOfApp, demandOfJob, demandOfPod } from "../../clients/marathon/definitions";
+import { type Demand, demandOfApp, demandOfJob, demandOfPod } from "../../definitions/marathon";
 import { summarizeNames } from "../../common/wording";
 import type { DeclaredWork, DefinitionReport } from "../../site/checks/definitions/work";
 import { formatPath } from "../../site/fieldPath";

@@ -1,5 +1,5 @@
 /** `workloads.dds`: the framework's settings, and whether the pools can hold the sessions' agents. */
-import { readAttribute } from "../../clients/mesos/attributes";
+import { readAttribute } from "../../definitions/mesos/attributes";
 import { checkPrincipal } from "../../site/checks/principals";
 import type { CheckInput, Report } from "../../site/checks/report";
 import { formatPath } from "../../site/fieldPath";

@@ -1,5 +1,5 @@
 /** What the agents of sessions ask of a Mesos agent. */
-import { listUsableRoles } from "../../clients/mesos/roles";
+import { listUsableRoles } from "../../definitions/mesos/roles";
 import { formatPath } from "../../site/fieldPath";
 import { schedulerRole } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";

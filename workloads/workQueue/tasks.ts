@@ -1,6 +1,6 @@
 /** What workers ask of an agent. */
-import type { Demand } from "../../clients/marathon/definitions";
-import { listUsableRoles } from "../../clients/mesos/roles";
+import type { Demand } from "../../definitions/marathon";
+import { listUsableRoles } from "../../definitions/mesos/roles";
 import { demandOfContainer } from "../../programs/service/containers";
 import { schedulerRole } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";

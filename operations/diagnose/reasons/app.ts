@@ -1,12 +1,12 @@
 /** Reads an app from Marathon's answers. */
-import { type App, demandOfApp } from "../../../clients/marathon/definitions";
+import { type App, demandOfApp } from "../../../definitions/marathon";
 import { healthResultsOf } from "../../../clients/marathon/taskHealth";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
 import type { QueueEntry } from "../launchQueue";
 import type { Instance } from "./instances";
 import type { TaskEnd } from "./taskEnd";
-import type { DeploymentState, Workload } from "./workload";
-import { isResident } from "../../../clients/marathon/definitions/defaults";
+import type { DeploymentState, AppOrPod } from "./appOrPod";
+import { isResident } from "../../../definitions/marathon/defaults";
 
 /** What is known besides the app's or pod's own answer. */
 export interface WorkloadContext {
@@ -103,7 +103,7 @@ function cannotUpdate(app: JsonObject): boolean {
 }
 
 /** @param app as `GET /v2/apps/ID?embed=app.readiness` returns it */
-export function readApp(app: JsonObject, context: WorkloadContext): Workload {
+export function readApp(app: JsonObject, context: WorkloadContext): AppOrPod {
     const { deployments, queue, differences, frameworkId } = context;
     const id = asString(app["id"]);
     return {

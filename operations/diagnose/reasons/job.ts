@@ -1,5 +1,5 @@
 /** Explains why a job of Metronome does not run, or why its last run failed. */
-import { demandOfJob } from "../../../clients/marathon/definitions";
+import { demandOfJob } from "../../../definitions/marathon";
 import type { MesosState } from "../../../clients/mesos/state";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
 import { formatCount } from "../../../common/wording";

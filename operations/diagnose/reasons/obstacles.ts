@@ -1,7 +1,7 @@
 /** Why a single agent does not take an instance. */
-import { type Capacity, type Demand, formatConstraint } from "../../../clients/marathon/definitions";
+import { type Capacity, type Demand, formatConstraint } from "../../../definitions/marathon";
 import type { AgentState, MaintenanceState, MesosState } from "../../../clients/mesos/state";
-import { findExclusion, findLacking, findUsable, type Lacking, rolesOf } from "../../../clients/placement/rule";
+import { findExclusion, findLacking, findUsable, type Lacking, rolesOf } from "../../../definitions/placement/rule";
 import { resourceKinds } from "../../observe/amounts";
 import type { QueueEntry, RefusedOffer } from "../launchQueue";
 

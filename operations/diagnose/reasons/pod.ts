@@ -1,11 +1,11 @@
 /** Reads a pod from Marathon's answers. */
-import { type App, demandOfPod } from "../../../clients/marathon/definitions";
+import { type App, demandOfPod } from "../../../definitions/marathon";
 import { asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
 import { findDeployments, type WorkloadContext } from "./app";
 import type { Instance } from "./instances";
 import type { TaskEnd } from "./taskEnd";
-import type { Workload } from "./workload";
-import { isResident } from "../../../clients/marathon/definitions/defaults";
+import type { AppOrPod } from "./appOrPod";
+import { isResident } from "../../../definitions/marathon/defaults";
 
 const states: Readonly<Record<string, Instance["state"]>> = {
     STAGING: "starting",
@@ -61,7 +61,7 @@ export function readPod(
     status: JsonObject,
     current: ReadonlySet<string>,
     { deployments, queue, differences, frameworkId }: WorkloadContext,
-): Workload {
+): AppOrPod {
     const id = asString(status["id"]);
     const spec = asObject(status["spec"]);
     // The waiting instances are in the launch queue.

@@ -1,7 +1,7 @@
 /** Whether the quota of a role leaves room for one more instance. */
-import type { Demand } from "../../../clients/marathon/definitions";
-import { roundAmount } from "../../../clients/mesos/amounts";
-import { quotaRoleOf } from "../../../clients/mesos/roles";
+import type { Demand } from "../../../definitions/marathon";
+import { roundAmount } from "../../../definitions/mesos/amounts";
+import { quotaRoleOf } from "../../../definitions/mesos/roles";
 import type { MesosState, RoleState } from "../../../clients/mesos/state";
 import { joinWords, resourceKinds } from "../../observe/amounts";
 import type { Reason } from "../answer";

@@ -1,5 +1,5 @@
 /** Explains that no agent has enough free resources for an instance. */
-import type { Demand } from "../../../clients/marathon/definitions";
+import type { Demand } from "../../../definitions/marathon";
 import { formatCount } from "../../../common/wording";
 import { formatMoment, joinWords, resourceKinds } from "../../observe/amounts";
 import type { Reason } from "../answer";

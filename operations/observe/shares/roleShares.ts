@@ -1,5 +1,5 @@
 /** What each role uses, and what waits in it. */
-import { roundAmount } from "../../../clients/mesos/amounts";
+import { roundAmount } from "../../../definitions/mesos/amounts";
 import type { RoleState } from "../../../clients/mesos/state";
 import { compareNames } from "../../../common/wording";
 import type { FailingWorkers } from "../../../programs/service/failingWorkers";

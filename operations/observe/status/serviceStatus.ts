@@ -1,7 +1,7 @@
 /** The state of single services, from their endpoints. Every request has a time limit, because a dead host does not answer at all. */
 import type { Credential } from "../../../clients/credential";
 import { type DiscoveryReport, readDiscoveryReport } from "../../../clients/discoveryReport";
-import { roundAmount } from "../../../clients/mesos/amounts";
+import { roundAmount } from "../../../definitions/mesos/amounts";
 import { askForLeader, isOutsideQuorum } from "../../../clients/mesos/masterHealth";
 import { type MesosResponse, requestMesos } from "../../../clients/mesos/request";
 import { requestText } from "../../../clients/http/request";

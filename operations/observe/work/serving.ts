@@ -1,5 +1,5 @@
 /** Corrects Marathon's view of apps by that of the load balancers. */
-import { type BalancerAnswer, explainSilence, findUnserved } from "../../../clients/marathon/balancer/serving";
+import { type BalancerAnswer, explainSilence, findUnserved } from "../../../clients/marathon/serving";
 import { listItems } from "../../../stack/declaredWork";
 import type { SiteAccess } from "../servers";
 import type { WorkItem } from "./item";

@@ -1,6 +1,6 @@
 /** The states of apps, pods and jobs, from the answers of their servers. */
 import type { MarathonClient } from "../../../clients/marathon/client";
-import { constraintsOf } from "../../../clients/marathon/definitions/constraints";
+import { constraintsOf } from "../../../definitions/marathon/constraints";
 import { type AppStatus, parseAppStatus, parsePodStatus } from "../../../clients/marathon/status";
 import { asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
 import { formatCount, formatNames } from "../../../common/wording";

@@ -1,6 +1,6 @@
 /** Ports and host names that the stack's load balancers serve now, and would no longer serve. */
-import { type BalancedPort, portLabel, readBalancerLabels } from "../../../clients/marathon/balancer/labels";
-import { type LabelledApp, readLabelledApp } from "../../../clients/marathon/balancer/ports";
+import { type BalancedPort, portLabel, readBalancerLabels } from "../../../definitions/balancer/labels";
+import { type LabelledApp, readLabelledApp } from "../../../definitions/balancer/ports";
 import { asObject, asString, UNKNOWN } from "../../../common/json";
 import type { BalancerSettings } from "../../../programs/discovery/settings";
 import { followerPaths } from "../../../site/plan/discovery";

@@ -1,7 +1,7 @@
 /** Decides which definition and which instances each app and pod has when Marathon registers again. */
 import type { DefinitionKind } from "../../../clients/marathon/client";
-import { factsFromFlags, instancesOf } from "../../../clients/marathon/definitions";
-import { isResident } from "../../../clients/marathon/definitions/defaults";
+import { factsFromFlags, instancesOf } from "../../../definitions/marathon";
+import { isResident } from "../../../definitions/marathon/defaults";
 import { parseVolumeId } from "../../../clients/marathon/storage/ids";
 import type { InstanceRecord } from "../../../clients/marathon/storage/instances";
 import { readDefinitions, readInstances, type StoredDefinition } from "../../../clients/marathon/storage/layout";
@@ -9,7 +9,7 @@ import type { RecordedResource } from "../../../clients/pulumiState";
 import { groupBy } from "../../../common/groupBy";
 import { asString, type JsonObject } from "../../../common/json";
 import { formatCount, formatNames } from "../../../common/wording";
-import { listItemVolumes } from "../../../site/change/volumes/deployment";
+import { listItemVolumes } from "../../../site/change/volumes/volumeUse";
 import { recordedDefinition } from "../../../site/deployed/state";
 import type { WorkItem } from "../../../site/plan/work";
 import { findDifferences, listItems } from "../../../stack/declaredWork";

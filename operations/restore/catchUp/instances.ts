@@ -1,5 +1,5 @@
 /** Rebuilds a scheduler's records of instances from the tasks and volumes on the agents. */
-import { instancesOf } from "../../../clients/marathon/definitions";
+import { instancesOf } from "../../../definitions/marathon";
 import { APP_CONTAINER, parseTaskId, reservationLabels } from "../../../clients/marathon/storage/ids";
 import type { InstanceRecord } from "../../../clients/marathon/storage/instances";
 import { type FoundVolume, type Inventory, isActive, type TaskDescription } from "../../../clients/mesos/inventory";

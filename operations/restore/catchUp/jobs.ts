@@ -1,6 +1,6 @@
 /** Decides which jobs and runs Metronome has when it registers again. */
-import { changedFields } from "../../../clients/definitions/compare";
-import { normalizeSchedule } from "../../../clients/metronome/definitions";
+import { changedFields } from "../../../definitions/compare";
+import { normalizeSchedule } from "../../../definitions/metronome";
 import { type ActiveRun, listJobNodes, listRunNodes, runOfTask } from "../../../clients/metronome/storage";
 import { asObject } from "../../../common/json";
 import type { JobItem } from "../../../site/plan/workItems";

@@ -8,10 +8,10 @@ import {
     type MarathonFacts,
     normalizeApp,
     normalizePod,
-} from "../../../clients/marathon/definitions";
-import { isResident } from "../../../clients/marathon/definitions/defaults";
-import { withInstances } from "../../../clients/marathon/definitions/upgrade";
-import { markAsRestored } from "../../../clients/marathon/restoredLabel";
+} from "../../../definitions/marathon";
+import { isResident } from "../../../definitions/marathon/defaults";
+import { withInstances } from "../../../definitions/marathon/upgrade";
+import { markAsRestored } from "../../../definitions/marathon/restoredLabel";
 import { formatInstance, type InstanceRecord } from "../../../clients/marathon/storage/instances";
 import { definitionPath, listRecords, recordPath } from "../../../clients/marathon/storage/layout";
 import { nodesBelow, type NodeTree } from "../../../clients/zookeeper/tree";

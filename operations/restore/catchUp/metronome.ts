@@ -1,7 +1,7 @@
 /** Brings a Metronome that is detached from Mesos up to date: jobs through its API, runs as nodes for ZooKeeper. */
-import { changedFields } from "../../../clients/definitions/compare";
+import { changedFields } from "../../../definitions/compare";
 import type { MetronomeClient } from "../../../clients/metronome/client";
-import { normalizeJob, normalizeSchedule } from "../../../clients/metronome/definitions";
+import { normalizeJob, normalizeSchedule } from "../../../definitions/metronome";
 import { encodeActiveRun, jobPath, listRunNodes, runPath } from "../../../clients/metronome/storage";
 import { UserError } from "../../../common/errors";
 import { asString } from "../../../common/json";

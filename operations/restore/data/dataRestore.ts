@@ -1,5 +1,5 @@
 /** Puts `backup.data` in place before its apps start: directories before their agents, volumes before Marathon knows them. */
-import { type App, factsFromFlags, normalizeApp, normalizePod } from "../../../clients/marathon/definitions";
+import { type App, factsFromFlags, normalizeApp, normalizePod } from "../../../definitions/marathon";
 import type { InstanceRecord } from "../../../clients/marathon/storage/instances";
 import type { NodeTree } from "../../../clients/zookeeper/tree";
 import { firstLine, UserError } from "../../../common/errors";

@@ -1,8 +1,8 @@
 /** Stops an app while its data is replaced. */
 import { withoutVersion } from "../../../clients/marathon/client";
-import { type App, instancesOf } from "../../../clients/marathon/definitions";
-import { isPod } from "../../../clients/marathon/definitions/change";
-import { withInstances } from "../../../clients/marathon/definitions/upgrade";
+import { type App, instancesOf } from "../../../definitions/marathon";
+import { isPod } from "../../../definitions/marathon/change";
+import { withInstances } from "../../../definitions/marathon/upgrade";
 import { isActive, parseMasterState } from "../../../clients/mesos/inventory";
 import { UserError } from "../../../common/errors";
 import { asObject } from "../../../common/json";

@@ -1,17 +1,17 @@
 /** What Marathon reserves for an instance with persistent volumes, and an agent that has room for it. */
-import { type App, demandOfApp, demandOfPod } from "../../../clients/marathon/definitions";
-import { isPod } from "../../../clients/marathon/definitions/change";
-import { volumesOf } from "../../../clients/marathon/definitions/defaults";
-import type { Demand } from "../../../clients/marathon/definitions/demand";
+import { type App, demandOfApp, demandOfPod } from "../../../definitions/marathon";
+import { isPod } from "../../../definitions/marathon/change";
+import { volumesOf } from "../../../definitions/marathon/defaults";
+import type { Demand } from "../../../definitions/marathon/demand";
 import {
     type Disk,
     type DiskDemand,
     formatDiskDemand,
     listDiskDemands,
     takeDisks,
-} from "../../../clients/marathon/definitions/disks";
-import { type Capacity, formatConstraint } from "../../../clients/placement/agents";
-import { findExclusion } from "../../../clients/placement/rule";
+} from "../../../definitions/marathon/disks";
+import { type Capacity, formatConstraint } from "../../../definitions/placement/agents";
+import { findExclusion } from "../../../definitions/placement/rule";
 import {
     isUnrestricted,
     reservedRole,

@@ -1,6 +1,6 @@
 /** Decides what a restore does about the persistent volumes of one app or pod. */
 import { randomUUID } from "node:crypto";
-import type { App } from "../../../clients/marathon/definitions";
+import type { App } from "../../../definitions/marathon";
 import { parseVolumeId, toSafePath } from "../../../clients/marathon/storage/ids";
 import type { InstanceRecord } from "../../../clients/marathon/storage/instances";
 import { subtractResources } from "../../../clients/scheduler";

@@ -3,7 +3,7 @@
  * cannot add one. Mesos keeps the files that it finds in the directory of a new volume (syncCheckpointedResources in src/slave/slave.cpp).
  */
 import { randomUUID } from "node:crypto";
-import type { App } from "../../../clients/marathon/definitions";
+import type { App } from "../../../definitions/marathon";
 import { reservationLabels, toSafePath } from "../../../clients/marathon/storage/ids";
 import { formatInstance, type InstanceRecord } from "../../../clients/marathon/storage/instances";
 import { listRecords, readDefinitions, readInstances, recordPath } from "../../../clients/marathon/storage/layout";

@@ -1,7 +1,7 @@
 /** Matches risky changes with the volumes that exist, and words the result. */
 import { formatVolume, type PersistentVolume } from "../../../clients/mesos/volumes";
 import { adviseConsent } from "../../../common/consent";
-import type { ExpectedVolume } from "./deployment";
+import type { ExpectedVolume } from "./volumeUse";
 import type { VolumeRisk, VolumeScope } from "./risks";
 
 export interface Inventory {

@@ -1,14 +1,14 @@
 /** The changes that can end persistent volumes, if there are any where they apply. docs/runbooks/storage.md lists them. */
-import { stableText } from "../../../clients/definitions/compare";
-import { classifyChange } from "../../../clients/marathon/definitions/change";
-import { isResident } from "../../../clients/marathon/definitions/defaults";
-import type { App } from "../../../clients/marathon/definitions/normalizeApp";
+import { stableText } from "../../../definitions/compare";
+import { classifyChange } from "../../../definitions/marathon/change";
+import { isResident } from "../../../definitions/marathon/defaults";
+import type { App } from "../../../definitions/marathon/normalizeApp";
 import { type PersistentVolume, volumesDirectory } from "../../../clients/mesos/volumes";
 import { asObject, asString, objectsIn } from "../../../common/json";
 import { agentPaths, masterPaths } from "../../plan/paths";
 import type { AgentService, SchedulerService } from "../../plan/types";
 import { classifyAgentUpdate, type ConfiguredAgent } from "../agentChange";
-import type { DeployedReservation, DeployedService, Deployment } from "./deployment";
+import type { DeployedReservation, DeployedService, VolumeUse } from "./volumeUse";
 
 /** Selects the volumes that have all of these values. */
 export interface VolumeScope extends Partial<Pick<PersistentVolume, "id" | "hostname" | "role" | "principal" | "app">> {
@@ -62,10 +62,10 @@ export function findAgentCause(before: DeployedService, after: DeployedService):
         : undefined;
 }
 
-const selectServices = ({ services }: Deployment, kind: DeployedService["service"]["kind"]): DeployedService[] =>
+const selectServices = ({ services }: VolumeUse, kind: DeployedService["service"]["kind"]): DeployedService[] =>
     services.filter(({ service }) => service.kind === kind);
 
-function findAgentRisks(before: Deployment, after: Deployment, replaced: ReadonlyMap<string, string>): VolumeRisk[] {
+function findAgentRisks(before: VolumeUse, after: VolumeUse, replaced: ReadonlyMap<string, string>): VolumeRisk[] {
     const remaining = new Map(selectServices(after, "mesosAgent").map((agent) => [agent.host, agent]));
     const findCause = (agent: DeployedService): string | undefined => {
         const [next, reason] = [remaining.get(agent.host), replaced.get(agent.host)];
@@ -83,7 +83,7 @@ function findAgentRisks(before: Deployment, after: Deployment, replaced: Readonl
 }
 
 /** Marathon uses only reservations that carry its framework id, which it keeps in ZooKeeper (TaskLabels.scala of Marathon). */
-function findMarathonRisks(before: Deployment, after: Deployment): VolumeRisk[] {
+function findMarathonRisks(before: VolumeUse, after: VolumeUse): VolumeRisk[] {
     const [servers, remaining] = [selectServices(before, "marathon"), selectServices(after, "marathon")];
     const kept = remaining.find(({ host }) => servers.some((server) => server.host === host));
     const server = servers.find(({ host }) => kept === undefined || host === kept.host);
@@ -116,7 +116,7 @@ function findMarathonRisks(before: Deployment, after: Deployment): VolumeRisk[] 
 }
 
 /** @returns the roles that each principal may register with; undefined if that is unknown or unlimited */
-function readRegistrationRights(deployment: Deployment): { principal: string; role: string }[] | undefined {
+function readRegistrationRights(deployment: VolumeUse): { principal: string; role: string }[] | undefined {
     const [master] = selectServices(deployment, "mesosMaster");
     const valuesOf = (entity: unknown): string[] => (asObject(entity)["values"] ?? []) as string[];
     let acls: unknown;
@@ -136,7 +136,7 @@ function readRegistrationRights(deployment: Deployment): { principal: string; ro
 }
 
 /** A volume is offered only to frameworks with its role. */
-function findRoleRisks(before: Deployment, after: Deployment): VolumeRisk[] {
+function findRoleRisks(before: VolumeUse, after: VolumeUse): VolumeRisk[] {
     const remaining = readRegistrationRights(after);
     if (remaining === undefined) return [];
     return (readRegistrationRights(before) ?? [])
@@ -148,7 +148,7 @@ function findRoleRisks(before: Deployment, after: Deployment): VolumeRisk[] {
         }));
 }
 
-function findItemRisks(before: Deployment, after: Deployment): VolumeRisk[] {
+function findItemRisks(before: VolumeUse, after: VolumeUse): VolumeRisk[] {
     return before.items.flatMap(({ kind, definition, isProtected }): VolumeRisk[] => {
         if (!isResident(definition)) return [];
         const { id: app, role } = definition as App;
@@ -164,7 +164,7 @@ function findItemRisks(before: Deployment, after: Deployment): VolumeRisk[] {
 export const nameReservation = ({ role, hostname }: Pick<DeployedReservation, "role" | "hostname">): string =>
     `${role}@${hostname}`;
 
-function findReservationRisks(before: Deployment, after: Deployment): VolumeRisk[] {
+function findReservationRisks(before: VolumeUse, after: VolumeUse): VolumeRisk[] {
     const keyOf = ({ hostname, role, labels = {} }: DeployedReservation): string =>
         stableText({ hostname, role, labels });
     const remaining = new Map(after.reservations.map((reservation) => [keyOf(reservation), reservation]));
@@ -194,8 +194,8 @@ function findReservationRisks(before: Deployment, after: Deployment): VolumeRisk
 
 /** @param replaced by host, why its machine is replaced */
 export const findVolumeRisks = (
-    before: Deployment,
-    after: Deployment,
+    before: VolumeUse,
+    after: VolumeUse,
     replaced: ReadonlyMap<string, string> = new Map(),
 ): VolumeRisk[] => [
     ...findAgentRisks(before, after, replaced),

@@ -1,12 +1,12 @@
 /** The labels of apps, as the site's load balancers will read them. */
-import type { Labels } from "../../../clients/marathon/balancer/labelReader";
+import type { Labels } from "../../../definitions/balancer/labelReader";
 import {
     type BalancedPort,
     findPlainLogins,
     portLabel,
     readBalancerLabels,
-} from "../../../clients/marathon/balancer/labels";
-import { readLabelledApp } from "../../../clients/marathon/balancer/ports";
+} from "../../../definitions/balancer/labels";
+import { readLabelledApp } from "../../../definitions/balancer/ports";
 import { editDistance } from "../../../common/nearest";
 import { type BalancerTlsPlan, hasCertificateFor, listCertificateNames, planBalancerTls } from "../../plan/balancerTls";
 import { secretsIn } from "../../plan/secrets";

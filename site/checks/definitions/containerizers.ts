@@ -1,8 +1,8 @@
 /** An offer does not say which containers its agent can start, so Marathon and Metronome also send tasks to agents where they must fail. */
-import { type Demand, demandOfApp, demandOfJob, demandOfPod } from "../../../clients/marathon/definitions";
-import { readAttributes } from "../../../clients/mesos/attributes";
-import { canStart } from "../../../clients/placement/agents";
-import { withGpuPolicy } from "../../../clients/placement/rule";
+import { type Demand, demandOfApp, demandOfJob, demandOfPod } from "../../../definitions/marathon";
+import { readAttributes } from "../../../definitions/mesos/attributes";
+import { canStart } from "../../../definitions/placement/agents";
+import { withGpuPolicy } from "../../../definitions/placement/rule";
 import { formatNames } from "../../../common/wording";
 import { type AgentShape, agentShapes } from "../../plan/agents";
 import { containerSupport } from "../../plan/capacities";

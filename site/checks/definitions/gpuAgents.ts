@@ -1,6 +1,6 @@
 /** Two rules keep a task without GPUs away from agents that have some: one of the masters, and one of Marathon (ResourceMatcher.scala). */
-import { demandOfApp, demandOfJob, demandOfPod } from "../../../clients/marathon/definitions";
-import { withGpuPolicy } from "../../../clients/placement/rule";
+import { demandOfApp, demandOfJob, demandOfPod } from "../../../definitions/marathon";
+import { withGpuPolicy } from "../../../definitions/placement/rule";
 import { asksForGpus, findGpuPolicy } from "../../plan/gpuPolicy";
 import type { SiteConfig } from "../../schema";
 import type { DeclaredWork, DefinitionReport } from "./work";

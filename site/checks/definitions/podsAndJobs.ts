@@ -1,5 +1,5 @@
 /** The rules about apps that hold for pods and jobs too, where their servers have none. */
-import { Findings } from "../../../clients/definitions/finding";
+import { Findings } from "../../../definitions/finding";
 import {
     checkBlankCommand,
     checkFetchUri,
@@ -7,12 +7,12 @@ import {
     checkLittleMemory,
     checkUnusedSecrets,
     checkVariableNames,
-} from "../../../clients/marathon/definitions/taskRules";
-import { checkConstraint } from "../../../clients/marathon/definitions/constraints";
-import { type App, demandOfPod } from "../../../clients/marathon/definitions";
-import { checkFailureLimit, checkHttpPath } from "../../../clients/marathon/definitions/healthRules";
-import { checkDeadlock, checkFixedPorts } from "../../../clients/marathon/definitions/strategyRules";
-import { checkUri } from "../../../clients/marathon/definitions/commonRules";
+} from "../../../definitions/marathon/taskRules";
+import { checkConstraint } from "../../../definitions/marathon/constraints";
+import { type App, demandOfPod } from "../../../definitions/marathon";
+import { checkFailureLimit, checkHttpPath } from "../../../definitions/marathon/healthRules";
+import { checkDeadlock, checkFixedPorts } from "../../../definitions/marathon/strategyRules";
+import { checkUri } from "../../../definitions/marathon/commonRules";
 import { asObject, type JsonObject, objectsIn } from "../../../common/json";
 import type { DeclaredWork, DefinitionReport } from "./work";
 

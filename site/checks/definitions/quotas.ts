@@ -1,11 +1,5 @@
 /** What apps, pods and jobs ask for against the quota of their role. */
-import {
-    type Demand,
-    demandOfApp,
-    demandOfJob,
-    demandOfPod,
-    type Resources,
-} from "../../../clients/marathon/definitions";
+import { type Demand, demandOfApp, demandOfJob, demandOfPod, type Resources } from "../../../definitions/marathon";
 import { schedulerRole } from "../../plan/schedulers";
 import type { SiteConfig } from "../../schema";
 import type { DeclaredWork, DefinitionReport } from "./work";

@@ -6,9 +6,9 @@ import {
     NO_PORT,
     portLabel,
     readBalancerLabels,
-} from "../../../clients/marathon/balancer/labels";
-import { portMappingsOf, readLabelledApp } from "../../../clients/marathon/balancer/ports";
-import { appLabel } from "../../../clients/marathon/dnsLabels";
+} from "../../../definitions/balancer/labels";
+import { portMappingsOf, readLabelledApp } from "../../../definitions/balancer/ports";
+import { appLabel } from "../../../definitions/marathon/dnsLabels";
 import { includesNumber, parseRange } from "../../../common/ranges";
 import { formatPath } from "../../fieldPath";
 import { expandRanges } from "../../hostRanges";

@@ -1,8 +1,8 @@
 /** Finds the data that apps and jobs keep, and compares all of the site's data with what its backups cover. */
 import { storeKindOf } from "../../../clients/backups/location";
-import { demandOfApp, demandOfJob, demandOfPod } from "../../../clients/marathon/definitions";
-import { isResident, volumesOf } from "../../../clients/marathon/definitions/defaults";
-import { allowsAgent, type Capacity } from "../../../clients/placement/agents";
+import { demandOfApp, demandOfJob, demandOfPod } from "../../../definitions/marathon";
+import { isResident, volumesOf } from "../../../definitions/marathon/defaults";
+import { allowsAgent, type Capacity } from "../../../definitions/placement/agents";
 import { groupBy } from "../../../common/groupBy";
 import { type Issue, makeIssue } from "../../../common/issue";
 import { asObject, asString, objectsIn } from "../../../common/json";

@@ -1,6 +1,6 @@
 /** Apps whose instances may all land on one agent. Marathon fills the first offer, and spreads only by constraints. */
-import { demandOfApp, demandOfPod } from "../../../clients/marathon/definitions";
-import { hasHealthCheck } from "../../../clients/marathon/definitions/upgrade";
+import { demandOfApp, demandOfPod } from "../../../definitions/marathon";
+import { hasHealthCheck } from "../../../definitions/marathon/upgrade";
 import { asObject } from "../../../common/json";
 import type { DeclaredWork, DefinitionReport } from "./work";
 

@@ -1,5 +1,5 @@
 /** Declared apps, pods and jobs, and where checks report what does not fit the rest of the stack file. */
-import type { DeclaredApp, Demand } from "../../../clients/marathon/definitions";
+import type { DeclaredApp, Demand } from "../../../definitions/marathon";
 import { type Issue, type IssueDetails, makeIssue } from "../../../common/issue";
 import { isObject, type Json, type JsonObject } from "../../../common/json";
 import type { StackState } from "../../deployed/state";

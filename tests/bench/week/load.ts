@@ -1,5 +1,5 @@
 /** A week's work on the model site, from Monday at midnight. Times are in seconds. */
-import type { Resources } from "../../../clients/marathon/definitions";
+import type { Resources } from "../../../definitions/marathon";
 
 export const HOUR = 3600;
 export const DAY = 24 * HOUR;

@@ -5,7 +5,7 @@ import { nameOf } from "../../../provider/urn";
 import { listServices } from "../../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../../site/plan/types";
 import { resourcePrefix } from "../../../site/serviceKinds";
-import type { Deployment } from "../../../stack/deploy/deployment";
+import type { UpRequest } from "../../../stack/deploy/deployment";
 import type { StateEdit } from "../../../stack/stateEdit";
 import type { FakeSite } from "./site";
 
@@ -78,7 +78,7 @@ export class FakeStack {
         return repaired.length;
     }
 
-    public up({ isRefreshed }: Partial<Deployment> = {}): number {
+    public up({ isRefreshed }: Partial<UpRequest> = {}): number {
         const { site, services, apps } = this;
         if (isRefreshed) this.refresh(services.map(urnOf));
         const changes = this.repair(services.map(urnOf));
@@ -113,6 +113,6 @@ export class FakeStack {
         readSecrets: (names: readonly string[]) => new Map(names.map((name) => [name, "secret"])),
         refreshResources: (urns: readonly string[]) => this.refresh(urns),
         repairResources: (urns: readonly string[]) => this.repair(urns),
-        deploy: (deployment: Deployment) => this.up(deployment),
+        deploy: (deployment: UpRequest) => this.up(deployment),
     };
 }

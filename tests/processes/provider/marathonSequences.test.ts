@@ -1,6 +1,6 @@
 /** Any sequence of good and bad updates ends at the declared definition and count. */
 import fc from "fast-check";
-import { instancesOf } from "../../../clients/marathon/definitions";
+import { instancesOf } from "../../../definitions/marathon";
 import { asObject, type JsonObject } from "../../../common/json";
 import { Connections } from "../../../provider/resources/connections";
 import { marathonDefinitionType } from "../../../provider/resources/marathonDefinition";

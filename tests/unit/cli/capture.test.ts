@@ -4,9 +4,9 @@ import fc from "fast-check";
 import { formatDefinition } from "../../../cli/capture/command";
 import { Passwords } from "../../../cli/capture/passwords";
 import { tidyItem, tidyJob } from "../../../cli/capture/tidy";
-import { readDefinitions } from "../../../clients/definitions/files";
-import { normalizeApp, plainMarathon } from "../../../clients/marathon/definitions";
-import { normalizeJob } from "../../../clients/metronome/definitions";
+import { readDefinitions } from "../../../definitions/files";
+import { normalizeApp, plainMarathon } from "../../../definitions/marathon";
+import { normalizeJob } from "../../../definitions/metronome";
 import { applyEscapes } from "../../../common/formats/escapes";
 import type { JsonObject } from "../../../common/json";
 

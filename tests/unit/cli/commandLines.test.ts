@@ -18,20 +18,20 @@ function mockModule(prefix = ""): object {
     );
 }
 
-jest.mock("../../../cli/autoscale/cli", () => mockModule());
-jest.mock("../../../cli/build/cli", () => mockModule());
+jest.mock("../../../cli/autoscale/command", () => mockModule());
+jest.mock("../../../cli/build/command", () => mockModule());
 jest.mock("../../../cli/passThrough", () => mockModule());
-jest.mock("../../../cli/export/cli", () => mockModule());
-jest.mock("../../../cli/init/cli", () => mockModule());
+jest.mock("../../../cli/export/command", () => mockModule());
+jest.mock("../../../cli/init/command", () => mockModule());
 jest.mock("../../../cli/lock/command", () => ({
     runLocked: (_verb: string, _change: object, action: () => Promise<void>) => action(),
 }));
 jest.mock("../../../cli/logs/command", () => mockModule());
-jest.mock("../../../cli/report/cli", () => mockModule());
-jest.mock("../../../cli/rescue/cli", () => mockModule());
-jest.mock("../../../cli/site/cli", () => mockModule());
+jest.mock("../../../cli/report/command", () => mockModule());
+jest.mock("../../../cli/rescue/command", () => mockModule());
+jest.mock("../../../cli/site/command", () => mockModule());
 jest.mock("../../../cli/ssh/command", () => mockModule());
-jest.mock("../../../cli/status/cli", () => mockModule());
+jest.mock("../../../cli/status/command", () => mockModule());
 jest.mock("../../../cli/why/command", () => mockModule());
 jest.mock("../../../stack/headStart");
 jest.mock("../../../common/importModule", () => ({

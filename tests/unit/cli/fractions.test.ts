@@ -1,5 +1,5 @@
 /** Amounts are printed in thousandths, as Mesos counts them. */
-import { demandOfPod } from "../../../clients/marathon/definitions/demand";
+import { demandOfPod } from "../../../definitions/marathon/demand";
 import { agentStatus } from "../../../operations/observe/status/serviceStatus";
 import type { HostSpec } from "../../../site";
 

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { initSite } from "../../../cli/init/cli";
+import { initSite } from "../../../cli/init/command";
 
 let folder: string;
 const settingsFile = (): string => join(folder, ".vscode/settings.json");

@@ -12,7 +12,7 @@ const mockLocked = jest.fn<undefined, [string, { stack?: string }]>();
 jest.mock("../../../cli/lock/command", () => ({ runLocked: mockLocked }));
 jest.mock("../../../cli/passThrough", () => ({ runPulumiVerb: jest.fn() }));
 jest.mock("../../../cli/reboot/command", () => ({ runReboot: () => 0 }));
-jest.mock("../../../cli/rescue/cli", () => ({ runRescue: () => 0 }));
+jest.mock("../../../cli/rescue/command", () => ({ runRescue: () => 0 }));
 
 test.each([
     ["up -ys prod", ["prod"]],

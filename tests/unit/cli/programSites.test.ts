@@ -1,5 +1,5 @@
 /** What verbs make of the resources of a program with several sites. */
-import { factsFromFlags } from "../../../clients/marathon/definitions";
+import { factsFromFlags } from "../../../definitions/marathon";
 import type { RecordedResource } from "../../../clients/pulumiState";
 import { describeBareSite } from "../../../operations/rescue/programSites";
 import { nameOf, typeOf } from "../../../provider/urn";

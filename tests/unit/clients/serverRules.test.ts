@@ -2,8 +2,8 @@
  * Definitions that the servers refuse with status 422, by their own validators: `AppValidation.scala`, `AppDefinition.scala` and
  * `PodsValidation.scala` of Marathon 1.11, `JobSpec.scala` and `JobRunSpec.scala` of Metronome 0.6.
  */
-import { checkApp, checkPod, type Finding, predictRefusal } from "../../../clients/marathon/definitions";
-import { checkJob } from "../../../clients/metronome/definitions";
+import { checkApp, checkPod, type Finding, predictRefusal } from "../../../definitions/marathon";
+import { checkJob } from "../../../definitions/metronome";
 
 const server = { role: "services", features: ["secrets", "external_volumes"] };
 const ports = { portDefinitions: [{ port: 0 }, { port: 0 }] };

@@ -1,5 +1,5 @@
 /** When the lab's Metronome starts jobs that depend on others. Expectations: JobSpecDependencyActor.scala, dcos/metronome at de4174db. */
-import type { Job } from "../../../clients/metronome/definitions";
+import type { Job } from "../../../definitions/metronome";
 import { Dependents } from "../../../lab/metronome/dependencies";
 
 let now = 0;

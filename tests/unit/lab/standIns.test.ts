@@ -5,8 +5,8 @@ import { afterProbe } from "../../../lab/marathon/health";
 import type { Agent, Instance, Spec } from "../../../lab/marathon/model";
 import { stepsOf } from "../../../lab/marathon/plan";
 import { portVariables } from "../../../lab/marathon/taskInfo";
-import { nextRun } from "../../../clients/metronome/definitions/cronTimes";
-import { parseCron } from "../../../clients/metronome/definitions";
+import { nextRun } from "../../../definitions/metronome/cronTimes";
+import { parseCron } from "../../../definitions/metronome";
 
 const spec = (definition: object = {}, config = "2"): Spec => ({
     kind: "app",

@@ -11,7 +11,7 @@ import { isEmptyApp, allowsRemoval, setVerdict } from "../../../provider/gate/co
 import { readVolumeAccess } from "../../../provider/volumes/access";
 import type { VolumeSources } from "../../../provider/volumes/inventory";
 import type { Properties } from "../../../provider/wire";
-import { listExpectedVolumes, readDeployment } from "../../../site/change/volumes/deployment";
+import { listExpectedVolumes, readVolumeUse } from "../../../site/change/volumes/volumeUse";
 import type { VolumeScope } from "../../../site/change/volumes/risks";
 import { checkDestroy } from "../../../stack/deploy/destroyCheck";
 import { agentService, hostConfig, masterService } from "../../fakes/host";
@@ -56,7 +56,7 @@ const sourcesOf = (listed: Record<string, JsonObject[]> | undefined, down: reado
 });
 
 async function findVolumes(sources: VolumeSources, scope: VolumeScope, consents: string[] = []): Promise<string[]> {
-    const expected = listExpectedVolumes(readDeployment(state));
+    const expected = listExpectedVolumes(readVolumeUse(state));
     const args = { consents, risks: [{ cause: "", scope }], expected, access: readVolumeAccess(state) };
     const { losses = [] }: CheckVolumesResult = await checkVolumes(sources)(args as unknown as Properties);
     return losses.flatMap(({ volumes }) => volumes);

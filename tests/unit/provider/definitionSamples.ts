@@ -1,9 +1,9 @@
 /** Files of definitions that the checks accept, for the tests of what is generated from their tables. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Definition, readDefinitions, type SourceFile } from "../../../clients/definitions/files";
-import { checkApp, checkPod, isRefused, plainMarathon } from "../../../clients/marathon/definitions";
-import { checkJob } from "../../../clients/metronome/definitions";
+import { type Definition, readDefinitions, type SourceFile } from "../../../definitions/files";
+import { checkApp, checkPod, isRefused, plainMarathon } from "../../../definitions/marathon";
+import { checkJob } from "../../../definitions/metronome";
 import { corpus } from "../../contract/recordings";
 
 const texts: Readonly<Record<string, string>> = { protocol: "tcp", strategy: "disabled", limit: "unlimited" };

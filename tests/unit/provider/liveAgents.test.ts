@@ -1,8 +1,8 @@
 /** Whether running agents have room for an app, from the master's answers. */
 import type { OperatorApi } from "../../../clients/mesos/client";
 import { capacitiesFor, readLiveAgents } from "../../../provider/resources/liveAgents";
-import { Findings } from "../../../clients/definitions/finding";
-import { checkFit, type Demand } from "../../../clients/marathon/definitions";
+import { Findings } from "../../../definitions/finding";
+import { checkFit, type Demand } from "../../../definitions/marathon";
 
 const scalar = (name: string, value: number, role?: string): object => ({
     name,

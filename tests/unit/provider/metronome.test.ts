@@ -2,7 +2,7 @@ import { Connections } from "../../../provider/resources/connections";
 import { metronomeJobType, metronomeScheduleType } from "../../../provider/resources/metronome";
 import type { CheckResult, Context, ResourceType, State } from "../../../provider/resources/resource";
 import type { Properties } from "../../../provider/wire";
-import { normalizeJob, normalizeSchedule } from "../../../clients/metronome/definitions";
+import { normalizeJob, normalizeSchedule } from "../../../definitions/metronome";
 import { LAST_SOURCE } from "../../../lab/metronome/releases";
 import { FakeMetronome } from "../../fakes/metronome";
 

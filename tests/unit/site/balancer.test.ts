@@ -1,6 +1,6 @@
 /** What `check` says about the labels of apps and about `loadBalancer.tls`, and the files that hosts get for it. */
-import { SUPPORTED_LABELS } from "../../../clients/marathon/balancer/labels";
-import { UNSUPPORTED_LABELS } from "../../../clients/marathon/balancer/unsupported";
+import { SUPPORTED_LABELS } from "../../../definitions/balancer/labels";
+import { UNSUPPORTED_LABELS } from "../../../definitions/balancer/unsupported";
 import { type KeyPair, makeAuthority, makeCertificate } from "../../../clients/x509/issue";
 import { extractSecrets } from "../../../operations/rescue/hostSecrets";
 import { renderHaproxy } from "../../../programs/discovery/haproxy";

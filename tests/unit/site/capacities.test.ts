@@ -1,4 +1,4 @@
-import { allowsAgent } from "../../../clients/placement/agents";
+import { allowsAgent } from "../../../definitions/placement/agents";
 import { agentCapacities } from "../../../site/plan/capacities";
 import { siteSchema } from "../../../site/workloads/siteSchema";
 import { changed, planOf } from "./sites";

@@ -1,7 +1,7 @@
 /** A mistake is found in apps, pods and jobs alike, and the fixes that `check` suggests for them pass it. */
 import { parse } from "yaml";
-import { readBalancerLabels } from "../../../clients/marathon/balancer/labels";
-import { checkApp, checkPod, plainMarathon } from "../../../clients/marathon/definitions";
+import { readBalancerLabels } from "../../../definitions/balancer/labels";
+import { checkApp, checkPod, plainMarathon } from "../../../definitions/marathon";
 import type { Issue } from "../../../common/issue";
 import { isObject } from "../../../common/json";
 import { planSite } from "../../../site";

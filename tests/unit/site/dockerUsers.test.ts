@@ -1,5 +1,5 @@
 /** Which apps and jobs get Docker's parameter for their user, and what is said about the others. */
-import { adviseOnDockerUser } from "../../../clients/mesos/dockerUser";
+import { adviseOnDockerUser } from "../../../definitions/mesos/dockerUser";
 import type { JsonObject } from "../../../common/json";
 import { planSite } from "../../../site";
 import type { StackState } from "../../../site/deployed/state";

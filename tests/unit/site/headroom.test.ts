@@ -1,8 +1,8 @@
 /** The one placement rule, as the report, the policy and the autoscaler ask it. */
 import fc from "fast-check";
-import { type App, type Capacity, demandOfApp } from "../../../clients/marathon/definitions";
-import { packTasks } from "../../../clients/placement/packing";
-import { countRoom, findExclusion, findUsable, withGpuPolicy } from "../../../clients/placement/rule";
+import { type App, type Capacity, demandOfApp } from "../../../definitions/marathon";
+import { packTasks } from "../../../definitions/placement/packing";
+import { countRoom, findExclusion, findUsable, withGpuPolicy } from "../../../definitions/placement/rule";
 import { UNKNOWN } from "../../../common/json";
 import { findDangers } from "../../../operations/report/dangers";
 import { capacityOf } from "../../../operations/report/capacity";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import fc from "fast-check";
 import { stringify } from "yaml";
-import { showStackFile } from "../../../cli/site/cli";
+import { showStackFile } from "../../../cli/site/command";
 import type { Issue } from "../../../common/issue";
 import { asObject } from "../../../common/json";
 import { renderStackSchema } from "../../../site/generate/stackSchema";

@@ -1,8 +1,8 @@
 /** `pages` in the plan, and the list of secrets in plain text. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { readBalancerLabels } from "../../../clients/marathon/balancer/labels";
-import { readLabelledApp } from "../../../clients/marathon/balancer/ports";
+import { readBalancerLabels } from "../../../definitions/balancer/labels";
+import { readLabelledApp } from "../../../definitions/balancer/ports";
 import { listPages } from "../../../operations/observe/status/pages";
 import { planSite } from "../../../site";
 import { loadStack } from "../../../site/load";

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { planSite, planSiteWork } from "../../../site";
-import type { MarathonFacts } from "../../../clients/marathon/definitions";
+import type { MarathonFacts } from "../../../definitions/marathon";
 import { smallSite } from "./sites";
 
 export const marathon = { existing: { urls: ["http://10.0.0.1:8080"] }, role: "services", features: [] as string[] };

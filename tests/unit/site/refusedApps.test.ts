@@ -2,7 +2,7 @@
  * Every bad app that the facts and the public bug reports name, as a file in the stack's folders: a preview refuses it, with the
  * file, the path and a reason, before anything is sent. What a server would take without a word, or break by, is no exception.
  */
-import { checkApp, type Finding } from "../../../clients/marathon/definitions";
+import { checkApp, type Finding } from "../../../definitions/marathon";
 import { app, bridge, expectRefused, image, type Row, said, server } from "./previews";
 
 const checked = (more: object): object =>

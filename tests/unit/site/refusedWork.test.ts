@@ -2,8 +2,8 @@
  * Every bad job or setting, and every clash between definitions, that the facts and the public bug reports name: a preview refuses it, with the
  * file, the path and a reason, before anything is sent. What a server would take without a word, or break by, is no exception.
  */
-import type { Finding } from "../../../clients/marathon/definitions";
-import { checkSchedule } from "../../../clients/metronome/definitions";
+import type { Finding } from "../../../definitions/marathon";
+import { checkSchedule } from "../../../definitions/metronome";
 import { app, cron, expectRefused, job, marathon, type Row, said } from "./previews";
 
 const fixed = { requirePorts: true, portDefinitions: [{ port: 31080 }] };

@@ -1,7 +1,7 @@
 /** `reservations`: the plan, and errors. */
 import { planSite, planSiteWork, type Issue, type WorkPlan } from "../../../site";
-import { Findings } from "../../../clients/definitions/finding";
-import { type Capacity, checkFit, type Demand } from "../../../clients/marathon/definitions";
+import { Findings } from "../../../definitions/finding";
+import { type Capacity, checkFit, type Demand } from "../../../definitions/marathon";
 import { changed, type Tree } from "./sites";
 
 const nothing = { config: () => undefined, hasSecret: () => false };

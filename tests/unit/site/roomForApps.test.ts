@@ -1,4 +1,4 @@
-import { factsFromFlags, normalizeApp } from "../../../clients/marathon/definitions";
+import { factsFromFlags, normalizeApp } from "../../../definitions/marathon";
 import type { RecordedResource } from "../../../clients/pulumiState";
 import type { JsonObject } from "../../../common/json";
 import { planSite } from "../../../site";

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Findings } from "../../../clients/definitions/finding";
-import { ValueFiller } from "../../../clients/definitions/stackValues";
+import { Findings } from "../../../definitions/finding";
+import { ValueFiller } from "../../../definitions/stackValues";
 import { makeIssue } from "../../../common/issue";
 import type { JsonObject } from "../../../common/json";
 import { loadStack, parseStack } from "../../../site/load";

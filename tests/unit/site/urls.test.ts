@@ -1,4 +1,4 @@
-import { checkApp, plainMarathon } from "../../../clients/marathon/definitions";
+import { checkApp, plainMarathon } from "../../../definitions/marathon";
 import { hideUrlCredentials } from "../../../common/urlCredentials";
 import { formatIssues } from "../../../site";
 import { changed, faultsOf } from "./sites";

@@ -1,8 +1,8 @@
 /** Which changes endanger which persistent volumes. */
-import { factsFromFlags, normalizeApp, normalizePod } from "../../../clients/marathon/definitions";
+import { factsFromFlags, normalizeApp, normalizePod } from "../../../definitions/marathon";
 import { volumesIn } from "../../../clients/mesos/volumes";
 import type { JsonObject } from "../../../common/json";
-import { type DeployedItem, type Deployment, readDeployment } from "../../../site/change/volumes/deployment";
+import { type DeployedItem, type VolumeUse, readVolumeUse } from "../../../site/change/volumes/volumeUse";
 import { isInScope } from "../../../site/change/volumes/losses";
 import { findReplacedMachines } from "../../../site/change/volumes/machines";
 import { findVolumeRisks } from "../../../site/change/volumes/risks";
@@ -28,16 +28,16 @@ const planWith = (changes: Tree) =>
         }),
     );
 
-const deploy = (changes: Tree): Partial<Deployment> => ({ services: [...listServices(planWith(changes))] });
+const deploy = (changes: Tree): Partial<VolumeUse> => ({ services: [...listServices(planWith(changes))] });
 
 /** The causes that apply to the volumes in these resources of db1. */
 function findCauses(
-    before: Partial<Deployment>,
-    after: Partial<Deployment>,
+    before: Partial<VolumeUse>,
+    after: Partial<VolumeUse>,
     resources = resourcesWithVolume("/db"),
 ): string {
     const volumes = volumesIn(resources, "db1");
-    return findVolumeRisks({ ...readDeployment([]), ...before }, { ...readDeployment([]), ...after })
+    return findVolumeRisks({ ...readVolumeUse([]), ...before }, { ...readVolumeUse([]), ...after })
         .filter(({ scope }) => volumes.some((volume) => isInScope(volume, scope)))
         .map(({ cause }) => cause)
         .join("\n");

@@ -1,5 +1,5 @@
 /** What the store needs to launch builds: a principal, valid schedules, and room in its quota. */
-import { checkSchedule } from "../../../clients/metronome/definitions/schedule";
+import { checkSchedule } from "../../../definitions/metronome/schedule";
 import type { CheckInput, Report } from "../../../site/checks/report";
 import { formatPath } from "../../../site/fieldPath";
 import type { SiteConfig } from "../../../site/schema";

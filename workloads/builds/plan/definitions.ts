@@ -1,6 +1,6 @@
 /** Release builds: the store as an app, and each build and each check of pull requests as a job that the store launches. */
-import type { Definition } from "../../../clients/definitions/files";
-import { readAttribute } from "../../../clients/mesos/attributes";
+import type { Definition } from "../../../definitions/files";
+import { readAttribute } from "../../../definitions/mesos/attributes";
 import { type JsonObject, omitUndefined } from "../../../common/json";
 import { programDigest } from "../../../common/programMark";
 import { formatPath } from "../../../site/fieldPath";

@@ -1,4 +1,4 @@
-import type { Demand } from "../../../clients/marathon/definitions";
+import type { Demand } from "../../../definitions/marathon";
 import type { Offer } from "../../../clients/scheduler";
 import { demandOfContainer } from "../../../programs/service/containers";
 import type { HostRecords } from "../../../programs/service/hosts";

@@ -2,7 +2,7 @@
  * Passes a production's workers on to other projects, on a site without `filling` or `lifeSec`. Its queue never runs empty, so it would
  * otherwise keep them for weeks. There, the masters hide the roles, so the framework cannot plan room: it only swaps workers one for one.
  */
-import { fitsInto } from "../../../clients/placement/amounts";
+import { fitsInto } from "../../../definitions/placement/amounts";
 import type { Occupant } from "../../../programs/sharing/room";
 import { Shares } from "../../../programs/sharing/shares";
 import type { Notice } from "../../../programs/sharing/yielding";

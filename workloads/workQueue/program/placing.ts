@@ -1,4 +1,4 @@
-import type { Resources } from "../../../clients/marathon/definitions";
+import type { Resources } from "../../../definitions/marathon";
 import { type Offer, sumScalar } from "../../../clients/scheduler";
 import type { HostRecords } from "../../../programs/service/hosts";
 import { type MissingTasks, type Placement, type PlacementRules, placeTasks } from "../../../programs/service/placing";

@@ -1,6 +1,6 @@
 /** Changes whose answer is lost or refused for a moment: each takes effect exactly once. */
 import { MarathonClient } from "../../../../clients/marathon/client";
-import type { App } from "../../../../clients/marathon/definitions";
+import type { App } from "../../../../definitions/marathon";
 import type { ApiResponse } from "../../../../lab/marathon/http";
 import { FakeMarathon } from "../../../fakes/marathon";
 

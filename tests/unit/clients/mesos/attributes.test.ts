@@ -1,5 +1,5 @@
 /** Expectations after src/common/values.cpp, src/common/attributes.cpp and src/tests/values_tests.cpp of Mesos 1.11. */
-import { parseAttribute, readAttribute } from "../../../../clients/mesos/attributes";
+import { parseAttribute, readAttribute } from "../../../../definitions/mesos/attributes";
 
 test.each([
     ["alma 9", "text", "alma9"],

@@ -1,7 +1,7 @@
 /** The releases of Metronome, which lack parts of its last source. */
 import { MetronomeClient } from "../../../../clients/metronome/client";
-import { normalizeJob } from "../../../../clients/metronome/definitions";
-import { checkJobVersion } from "../../../../clients/metronome/versions";
+import { normalizeJob } from "../../../../definitions/metronome";
+import { checkJobVersion } from "../../../../definitions/metronome/versions";
 import { schedulerClient } from "../../../../clients/schedulerHealth";
 import { type ApiResponse, createApiServer } from "../../../../lab/marathon/http";
 import { answerWithoutLeader } from "../../../../lab/metronome/main";

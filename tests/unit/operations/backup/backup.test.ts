@@ -10,7 +10,7 @@ import { saveData } from "../../../../operations/backup/dataBackups";
 import { HostData } from "../../../../operations/rescue/data/hostData";
 import type { HostState } from "../../../../operations/rescue/decide";
 import { inspectMembers, packPart, runPython } from "../../../../operations/rescue/hosts";
-import { backupParts, type Manifest, type Part, sha256 } from "../../../../operations/rescue/manifest";
+import { backupParts, type Manifest, type BackupPart, sha256 } from "../../../../operations/rescue/manifest";
 import { openBackups } from "../../../../operations/rescue/openBackup";
 import { Progress } from "../../../../operations/rescue/progress";
 import { addMembers, type RescueContext, type RescueSite } from "../../../../operations/rescue/site";
@@ -125,7 +125,7 @@ afterAll(() => {
     rmSync(folder, { recursive: true });
 });
 
-function open(name: string, parts: readonly Part[] = backupParts, cluster = "c") {
+function open(name: string, parts: readonly BackupPart[] = backupParts, cluster = "c") {
     const requirements = { cluster, maxAgeHours: 48, acceptOld: false, now: new Date() };
     return openBackups(store, new Map(parts.map((part) => [part, name])), "key file", requirements);
 }

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import type { Ssh } from "../../../../clients/ssh/ssh";
-import { createReport, type Report } from "../../../../operations/report/report";
+import { createReport, type ChangeReport } from "../../../../operations/report/report";
 import { renderMarkdown } from "../../../../operations/report/reportPage";
 import { writeHostRecord } from "../../../../operations/backup/records";
 import { type Backups, readDeclaredBackups } from "../../../../operations/backup/status";
@@ -14,7 +14,7 @@ import { readPreview } from "../../../../stack/preview/steps";
 import { changed } from "../../site/sites";
 
 const golden = join(__dirname, "..", "..", "..", "golden", "report");
-const reportFrom = (name: string, backups?: Backups): Report => {
+const reportFrom = (name: string, backups?: Backups): ChangeReport => {
     const log = gunzipSync(readFileSync(join(golden, `${name}.events.gz`))).toString("utf8");
     return createReport(readPreview(parseEvents(log)), backups);
 };

@@ -5,7 +5,7 @@ import { type Answer, exitStatusOf, formatAnswer } from "../../../../operations/
 import { findQueueEntry } from "../../../../operations/diagnose/launchQueue";
 import { readApp } from "../../../../operations/diagnose/reasons/app";
 import { readPod } from "../../../../operations/diagnose/reasons/pod";
-import { explainWorkload } from "../../../../operations/diagnose/reasons/workload";
+import { explainWorkload } from "../../../../operations/diagnose/reasons/appOrPod";
 import { app, cluster, lastTaskFailure, now, queue, role, slave, task, unusedOffer, window } from "./answers";
 
 interface Question {

@@ -1,5 +1,5 @@
 /** What a report counts and flags comes from facts, whatever the messages say. */
-import { createReport, type Report } from "../../../../operations/report/report";
+import { createReport, type ChangeReport } from "../../../../operations/report/report";
 import { renderMarkdown } from "../../../../operations/report/reportPage";
 import { encodeFact, type Fact } from "../../../../provider/facts";
 import type { EngineEvent, ResourceState } from "../../../../stack/preview/events";
@@ -24,7 +24,7 @@ function stepEvents(op: string, kind: string, name: string, state: State, messag
     ];
 }
 
-const reportOf = (...steps: readonly EngineEvent[][]): Report => createReport(readPreview(steps.flat()));
+const reportOf = (...steps: readonly EngineEvent[][]): ChangeReport => createReport(readPreview(steps.flat()));
 
 const app: State = { inputs: { definition: { id: "/web", instances: 4 } } };
 const member = (host: string): State => ({

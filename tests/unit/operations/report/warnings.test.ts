@@ -3,7 +3,7 @@ import { renderText } from "../../../../cli/reportText";
 import { formatIssues, type Issue } from "../../../../common/issue";
 import { UNKNOWN } from "../../../../common/json";
 import { findFailures } from "../../../../operations/report/policy";
-import { createReport, type Report } from "../../../../operations/report/report";
+import { createReport, type ChangeReport } from "../../../../operations/report/report";
 import { renderMarkdown, renderShortPage } from "../../../../operations/report/reportPage";
 import { encodeFact } from "../../../../provider/facts";
 import { planSite } from "../../../../site";
@@ -13,8 +13,9 @@ import { readPreview } from "../../../../stack/preview/steps";
 import { changed } from "../../site/sites";
 
 const log = (severity: string, message: string): EngineEvent => ({ diagnosticEvent: { severity, message } });
-const reportOf = (...events: EngineEvent[]): Report => createReport(readPreview(events));
-const showShort = (report: Report): string => renderText(renderShortPage(report), { columns: 999, hasColors: false });
+const reportOf = (...events: EngineEvent[]): ChangeReport => createReport(readPreview(events));
+const showShort = (report: ChangeReport): string =>
+    renderText(renderShortPage(report), { columns: 999, hasColors: false });
 
 test("each issue of a long warning has a line, and is whole in the report", () => {
     const issues = Array.from({ length: 30 }, (_, number): Issue => {

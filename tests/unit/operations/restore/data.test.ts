@@ -1,6 +1,6 @@
 /** Which snapshot goes where. */
 import fc from "fast-check";
-import { factsFromFlags, normalizeApp } from "../../../../clients/marathon/definitions";
+import { factsFromFlags, normalizeApp } from "../../../../definitions/marathon";
 import type { Resource } from "../../../../clients/scheduler";
 import { matchDirectories, selectDataSets, selectSnapshots } from "../../../../operations/rescue/data/choose";
 import type { Snapshot } from "../../../../operations/rescue/data/hostData";

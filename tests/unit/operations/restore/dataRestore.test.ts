@@ -1,5 +1,5 @@
 /** How `backup.data` is put in place: what is refused, paused and held, and in which order. tests/python36 does so with restic. */
-import type { App } from "../../../../clients/marathon/definitions";
+import type { App } from "../../../../definitions/marathon";
 import { UserError } from "../../../../common/errors";
 import { readWork } from "../../../../operations/restore/catchUp/compare";
 import { controlHolds, surveyHolds } from "../../../../operations/restore/catchUp/holds";

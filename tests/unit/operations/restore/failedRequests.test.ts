@@ -8,7 +8,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { firstLine } from "../../../../common/errors";
 import { readFacts, readNodes } from "../../../../operations/rescue/archive";
-import { type Facts, hostParts, type Part } from "../../../../operations/rescue/manifest";
+import { type Facts, hostParts, type BackupPart } from "../../../../operations/rescue/manifest";
 import type { OpenedBackup } from "../../../../operations/rescue/openBackup";
 import { Progress } from "../../../../operations/rescue/progress";
 import { previewRestore, restoreSite } from "../../../../operations/restore/phases/phases";
@@ -71,7 +71,7 @@ const PLACES = {
 type Place = keyof typeof PLACES;
 let sites: Record<Place, RescueSite>;
 
-const factsOf = (part: Part) =>
+const factsOf = (part: BackupPart) =>
     ({ part, top: [], agents: [], unreachable: [], gone: [], quotas: [], weights: {} }) as unknown as Facts;
 
 function declareSite({ net, cloud }: (typeof PLACES)[Place]): RescueSite {
@@ -153,7 +153,7 @@ const DISASTERS: readonly Disaster[] = [
     },
 ];
 
-function backUp(site: FakeSite, { text: state }: FakeStack): (parts: readonly Part[]) => OpenedBackup {
+function backUp(site: FakeSite, { text: state }: FakeStack): (parts: readonly BackupPart[]) => OpenedBackup {
     const copies = hostParts.map((part) => {
         const archive = Buffer.from(JSON.stringify(packData(site.served(part))));
         return [part, { id: "backup", archive, facts: factsOf(part) }] as const;
@@ -217,7 +217,7 @@ class Trial {
             for (const [title, step] of cloud.listSteps()) await network.send(`cloud: ${title}`, step);
         };
         const stack = { ...network.wrap("pulumi", this.stack.commands), recreateMachines } as unknown as SiteStack;
-        const openParts = (parts: readonly Part[]) =>
+        const openParts = (parts: readonly BackupPart[]) =>
             network.send(`store: ${parts.join()}`, () => this.openBackup(parts));
         const context = { site: declared, stack, progress: new Progress((line) => this.log.push(line)) };
         const results: unknown[] = [];

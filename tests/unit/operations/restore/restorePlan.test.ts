@@ -5,7 +5,7 @@ import { findHoldFaults, surveyHolds } from "../../../../operations/restore/catc
 import type { HostState } from "../../../../operations/rescue/decide";
 import { replacesCluster } from "../../../../operations/restore/emptyCluster";
 import { inspectMembers, packPart } from "../../../../operations/rescue/hosts";
-import type { Facts, Part } from "../../../../operations/rescue/manifest";
+import type { Facts, BackupPart } from "../../../../operations/rescue/manifest";
 import type { OpenedBackup } from "../../../../operations/rescue/openBackup";
 import { Progress } from "../../../../operations/rescue/progress";
 import { hasCopies, needsHolds, planRestore, type RestorePlan } from "../../../../operations/restore/restorePlan";
@@ -42,7 +42,7 @@ interface Situation {
 const SAVED_STATE = JSON.stringify({ deployment: { resources: [{ urn: "saved" }] } });
 const factsOf = (part: string, time = 0, nodes = 1) =>
     ({ part, time, nodes, top: [], agents: [], quotas: [], weights: {} }) as unknown as Facts;
-const openParts = jest.fn<Promise<OpenedBackup>, [readonly Part[]]>();
+const openParts = jest.fn<Promise<OpenedBackup>, [readonly BackupPart[]]>();
 const findMissingSecrets = jest.fn<Promise<string[]>, [readonly string[]]>();
 
 function plan(situation: Situation = {}): Promise<RestorePlan> {
@@ -86,7 +86,7 @@ beforeEach(() => {
     );
 });
 
-test.each<[string, Situation, string[], Part[][]]>([
+test.each<[string, Situation, string[], BackupPart[][]]>([
     ["nothing", {}, ["leave", "leave"], []],
     ["Pulumi's state", { isStateLost: true }, ["leave", "leave"], [["pulumi"]]],
     ["the registry", { registry: LOST }, ["leave", "m1,m2,m3"], [["registry"]]],

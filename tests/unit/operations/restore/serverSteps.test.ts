@@ -10,7 +10,7 @@ import { Progress } from "../../../../operations/rescue/progress";
 import type { RescueContext } from "../../../../operations/rescue/site";
 import type { RegistryFacts } from "../../../../operations/rescue/manifest";
 import { completeSite, findMissingSettings } from "../../../../operations/restore/verify";
-import type { Deployment } from "../../../../stack/deploy/deployment";
+import type { UpRequest } from "../../../../stack/deploy/deployment";
 import { createAgent, FakeMesos } from "../../../fakes/mesos/mesos";
 import { Steps } from "../../../support/steps";
 
@@ -60,7 +60,7 @@ function createContext(): RescueContext {
     };
     const stack = {
         readSecret: () => Promise.resolve(""),
-        deploy: ({ args, isRefreshed }: Deployment) =>
+        deploy: ({ args, isRefreshed }: UpRequest) =>
             steps.take(
                 `${isRefreshed ? "refresh and deploy" : "deploy"} ${args.filter((_, index) => args[index - 1] === "--target").join()}`,
                 0,

@@ -1,5 +1,5 @@
 /** How a restore gives Marathon an instance with volumes, without costing it another one. */
-import { factsFromFlags, normalizeApp } from "../../../../clients/marathon/definitions";
+import { factsFromFlags, normalizeApp } from "../../../../definitions/marathon";
 import { definitionPath, frameworkIdPath, readInstances } from "../../../../clients/marathon/storage/layout";
 import { encodeMessage } from "../../../../clients/marathon/storage/messages";
 import type { HttpMesosClient } from "../../../../clients/mesos/client";

@@ -1,7 +1,7 @@
 import { createSocket } from "node:dgram";
 import { connect } from "node:net";
 import { decode, type DecodedPacket, encode, streamDecode, streamEncode } from "dns-packet";
-import { appLabel } from "../../../../clients/marathon/dnsLabels";
+import { appLabel } from "../../../../definitions/marathon/dnsLabels";
 import { buildNames, type Names } from "../../../../programs/discovery/names";
 import { type NameServer, startNameServer } from "../../../../programs/discovery/nameServer";
 import { Resolver } from "../../../../programs/discovery/resolver";

@@ -1,6 +1,6 @@
 /** Work that returns again and again, on generated sites that a production fills with long jobs. */
 import fc from "fast-check";
-import { add, fitsInto, subtract } from "../../../../clients/placement/amounts";
+import { add, fitsInto, subtract } from "../../../../definitions/placement/amounts";
 import { countRuns } from "../../../support/searches";
 import { Site, size, work } from "./samples";
 

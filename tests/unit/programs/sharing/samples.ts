@@ -1,7 +1,7 @@
 /** Workers, waiting work and a framework that reviews them. */
-import type { Demand } from "../../../../clients/marathon/definitions";
+import type { Demand } from "../../../../definitions/marathon";
 import type { AgentState, RoleState } from "../../../../clients/mesos/state";
-import { subtract, sum } from "../../../../clients/placement/amounts";
+import { subtract, sum } from "../../../../definitions/placement/amounts";
 import type { Occupant } from "../../../../programs/sharing/room";
 import type { Waiting } from "../../../../programs/sharing/waiting";
 import { type Notice, Yielding, type YieldingConfig } from "../../../../programs/sharing/yielding";

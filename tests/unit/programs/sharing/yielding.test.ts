@@ -1,6 +1,6 @@
 /** Which workers leave for which work, in examples and on generated sites. */
 import fc from "fast-check";
-import { add, fitsInto, sum } from "../../../../clients/placement/amounts";
+import { add, fitsInto, sum } from "../../../../definitions/placement/amounts";
 import { findUnplacedRuns } from "../../../../programs/sharing/queues";
 import type { Occupant } from "../../../../programs/sharing/room";
 import { Surveyor } from "../../../../programs/sharing/survey";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import Ajv from "ajv";
 import { parseAllDocuments } from "yaml";
-import type { SourceFile } from "../../../../clients/definitions/files";
+import type { SourceFile } from "../../../../definitions/files";
 import { renderDefinitionSchema } from "../../../../provider/schema/definitionSchema";
 import { renderDefinitionTypes } from "../../../../provider/schema/definitionTypes";
 import { noRecordings } from "../../../contract/recordings";

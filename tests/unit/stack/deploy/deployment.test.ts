@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
     createDeployment,
-    type Deployment,
+    type UpRequest,
     parseScope,
     parseUp,
     type Selection,
@@ -26,7 +26,7 @@ const PLAIN = {
     isPlain: true,
 };
 
-test.each<[string[], Partial<Deployment>]>([
+test.each<[string[], Partial<UpRequest>]>([
     [["-s prod", "--stack=prod", "-C . -m text -p=4 --diff", "--suppress-outputs", "--color never"], {}],
     [["--policy-pack p --policy-pack-config c"], {}],
     [["--yes", "-y"], { isApproved: true }],
@@ -43,7 +43,7 @@ test.each<[string[], Partial<Deployment>]>([
         expect(parse(line)).toEqual({ ...PLAIN, ...meaning, args: line.split(" ") });
 });
 
-test.each<[string, string, Partial<Deployment>]>([
+test.each<[string, string, Partial<UpRequest>]>([
     ["PULUMI_SKIP_CONFIRMATIONS", "TRUE", { isApproved: true }],
     ["PULUMI_SKIP_CONFIRMATIONS", "1", { isApproved: true }],
     ["PULUMI_SKIP_CONFIRMATIONS", "10", {}],

@@ -7,7 +7,7 @@ import { planSite } from "../../../../site";
 import { checkGivenSecrets } from "../../../../site/checks/givenSecrets";
 import { parseStack } from "../../../../site/load";
 import { agentCapacities } from "../../../../site/plan/capacities";
-import { packTasks } from "../../../../clients/placement/packing";
+import { packTasks } from "../../../../definitions/placement/packing";
 import { planWork, type WorkSources } from "../../../../site/plan/work";
 import type { SiteConfig } from "../../../../site/schema";
 import { validateSite } from "../../../../site/validate";

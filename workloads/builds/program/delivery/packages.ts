@@ -14,7 +14,7 @@ import type { PackagesConfig } from "./settings";
 import { withSigner } from "./signing";
 import type { Workspace } from "./workspace";
 
-interface Part extends Pick<PackageHeader, "name" | "version" | "summary" | "requires"> {
+interface PackagePart extends Pick<PackageHeader, "name" | "version" | "summary" | "requires"> {
     /** A package of aliBuild, or a function that writes the files. */
     readonly content: Package | ((tree: string, root: string) => void);
 }
@@ -23,26 +23,26 @@ interface Part extends Pick<PackageHeader, "name" | "version" | "summary" | "req
 const joinName = (...words: string[]): string => words.join("-").toLowerCase().replace(/[_~]/g, "-");
 
 /** All packages that a release needs. */
-function planParts(prefix: string, release: Release): Part[] {
+function planParts(prefix: string, release: Release): PackagePart[] {
     const { run, packages } = release;
     // The digest keeps apart what differs only in case, punctuation or platform.
     const nameOf = (pkg: Package): string =>
         joinName(prefix, pkg.name, pkg.version, pkg.revision, pkg.sha256.slice(0, 8));
-    const base: Part = {
+    const base: PackagePart = {
         name: joinName(prefix, "base", platformOf(release)),
         version: "1",
         summary: "The module BASE",
         requires: [],
         content: (tree, root) => putText(join(tree, BASE_MODULE), formatBaseModule(root)),
     };
-    const software = packages.map((pkg): Part => ({
+    const software = packages.map((pkg): PackagePart => ({
         name: nameOf(pkg),
         version: "1",
         summary: `${pkg.name} ${pkg.version}-${pkg.revision}`,
         requires: [base.name, ...packages.filter(({ name }) => pkg.requires.includes(name)).map(nameOf)],
         content: pkg,
     }));
-    const whole: Part = {
+    const whole: PackagePart = {
         name: joinName(prefix, run),
         version: "1",
         summary: `The release ${run}`,
@@ -52,7 +52,7 @@ function planParts(prefix: string, release: Release): Part[] {
     return [base, ...software, whole];
 }
 
-const planLatest = (prefix: string, release: ReleaseName, version: string): Part => ({
+const planLatest = (prefix: string, release: ReleaseName, version: string): PackagePart => ({
     name: joinName(prefix, release.build),
     version,
     summary: `The latest release of ${release.build}`,
@@ -76,7 +76,7 @@ export class PackageTarget implements Target {
         return joinName(this.config.name, run);
     }
 
-    private fileName({ name, version }: Part): string {
+    private fileName({ name, version }: PackagePart): string {
         return `${name}_${version}.${this.format}`;
     }
 
@@ -174,7 +174,7 @@ export class PackageTarget implements Target {
         await moveDurably(record, this.statePath(`${release.run}.json`));
     }
 
-    private async packPart(release: Release, { content, ...header }: Part, file: string): Promise<void> {
+    private async packPart(release: Release, { content, ...header }: PackagePart, file: string): Promise<void> {
         const scratch = this.workspace.makeScratch();
         const platform = platformOf(release);
         const prefix = `/opt/${this.config.name}`;

@@ -1,7 +1,7 @@
 /** The runs that the store launches, and the times of their schedules. Every change is written before Mesos hears of it. */
 import { randomBytes } from "node:crypto";
-import { parseCron } from "../../../../clients/metronome/definitions/cron";
-import { nextRun } from "../../../../clients/metronome/definitions/cronTimes";
+import { parseCron } from "../../../../definitions/metronome/cron";
+import { nextRun } from "../../../../definitions/metronome/cronTimes";
 import { formatDuration } from "../../../../common/wording";
 import { tryReadJson } from "../../../../programs/service/files";
 import { messageOf } from "../../../../programs/service/process";

@@ -1,6 +1,6 @@
 /** The file that tells the store how to launch builds. It is apart from the store's app, which need not restart for a changed release. */
 import * as z from "zod";
-import type { Demand } from "../../../../clients/marathon/definitions";
+import type { Demand } from "../../../../definitions/marathon";
 import { demandOfContainer } from "../../../../programs/service/containers";
 import { hostPortSchema, pathSchema } from "../../../../programs/service/settings";
 import { buildSchema } from "../settings";

@@ -1,6 +1,6 @@
 /** Keeps the list of runs and their tasks in Mesos in step. */
 import { randomUUID } from "node:crypto";
-import { formatAttribute } from "../../../../clients/mesos/attributes";
+import { formatAttribute } from "../../../../definitions/mesos/attributes";
 import { findOwner } from "../../../../clients/mesos/taskOwner";
 import type { Attribute, Offer, TaskStatus } from "../../../../clients/scheduler";
 import { type MissingTasks, type Placement, placeTasks } from "../../../../programs/service/placing";

@@ -1,0 +1,60 @@
+/** The arithmetic of an update, after TaskReplaceActor.computeRestartStrategy in Marathon 1.11. */
+import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import { instancesOf, isPod } from "./change";
+import { isResident } from "./defaults";
+import { demandOfApp, demandOfPod } from "./demand";
+import type { App } from "./normalizeApp";
+import { isAtLeast, type MarathonFacts, plainMarathon } from "./server";
+
+/** The same definition with another number of instances. */
+export function withInstances(definition: App, instances: number): App {
+    const { scaling } = definition;
+    return scaling === undefined
+        ? { ...definition, instances }
+        : { ...definition, scaling: { ...asObject(scaling), instances } };
+}
+
+/** How many instances must stay healthy during an update, and how many may run beyond the declared ones. */
+export function upgradeLimitsOf(definition: JsonObject): { minHealthy: number; extra: number } {
+    const strategy = asObject(definition["scheduling"])["upgrade"] ?? definition["upgradeStrategy"];
+    const { minimumHealthCapacity = 1, maximumOverCapacity = 1 } = asObject(strategy);
+    const instances = instancesOf(definition);
+    return {
+        minHealthy: Math.ceil(instances * Number(minimumHealthCapacity)),
+        extra: isResident(definition) ? 0 : Math.floor(instances * (1 + Number(maximumOverCapacity))) - instances,
+    };
+}
+
+/** Whether Mesos runs a health check of the app or pod. When an update begins, Marathon knows only these results. */
+export const hasMesosCheck = ({ healthChecks, containers }: JsonObject): boolean =>
+    objectsIn(healthChecks).some(({ protocol }) => /^(MESOS_|COMMAND)/.test(asString(protocol))) ||
+    objectsIn(containers).some(({ healthCheck }) => healthCheck !== undefined);
+
+export const hasHealthCheck = (definition: JsonObject): boolean =>
+    objectsIn(definition["healthChecks"]).length > 0 || hasMesosCheck(definition);
+
+/** Whether an update takes even healthy instances of this definition for unhealthy (Instance.consideredHealthy). */
+export const isHealthIgnored = (definition: JsonObject): boolean =>
+    !hasMesosCheck(definition) &&
+    (hasHealthCheck(definition) ||
+        definition["check"] !== undefined ||
+        objectsIn(definition["readinessChecks"]).length > 0);
+
+/** Whether more instances than declared may run: volumes, fixed ports and some constraints limit their number. */
+export function canExceedCount(definition: App): boolean {
+    const { constraints, hostPorts } = (isPod(definition) ? demandOfPod : demandOfApp)(definition);
+    const isLimited = constraints.some(({ operator }) => operator === "UNIQUE" || operator === "MAX_PER");
+    return !isResident(definition) && !isLimited && hostPorts.length === 0;
+}
+
+/**
+ * Whether a scaling to this number would wait for ever. Marathon 1.11 takes the room in the groups of GROUP_BY from the definition that
+ * the running instances were started with (checkGroupBy in Constraints.scala).
+ */
+export function outgrowsGroups(running: App, wanted: number, server: MarathonFacts = plainMarathon): boolean {
+    const { instances, constraints } = (isPod(running) ? demandOfPod : demandOfApp)(running);
+    const isFull = constraints.some(
+        ({ operator, value }) => operator === "GROUP_BY" && wanted > Math.max(instances, Number(value)),
+    );
+    return instances > 0 && isFull && isAtLeast(server, 1, 11);
+}
