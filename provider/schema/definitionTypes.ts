@@ -60,7 +60,7 @@ class TypeWriter {
             case "boolean":
                 return "boolean";
             case "enum":
-                return renderWords(field.values);
+                return `OneOf<${renderWords(field.values)}>`;
             case "list":
                 return `readonly ${this.renderInput(field.items, nameItem(name))}[]`;
             case "map":
@@ -81,7 +81,7 @@ function renderFile({ name, comment, fields }: (typeof kinds)[number]): string {
     const writer = new TypeWriter();
     writer.declareObject(`${name}Definition`, fields, name);
     const body = writer.declarations.join("\n");
-    const imports = ["FieldInput", "Open"].filter((helper) => body.includes(`${helper}<`));
+    const imports = ["FieldInput", "OneOf", "Open"].filter((helper) => body.includes(`${helper}<`));
     return `// Generated from the field tables of the checks by \`npm run generated\`. Do not edit.
 import type { ${imports.join(", ")} } from "./inputs";
 

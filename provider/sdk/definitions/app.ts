@@ -1,5 +1,5 @@
 // Generated from the field tables of the checks by `npm run generated`. Do not edit.
-import type { FieldInput, Open } from "./inputs";
+import type { FieldInput, OneOf, Open } from "./inputs";
 
 /** An app, as in Marathon's API. */
 export type AppDefinition = {
@@ -50,7 +50,7 @@ export type AppDefinition = {
     upgradeStrategy?: FieldInput<Open<AppUpgradeStrategy>>;
     user?: FieldInput<string>;
     /** @default "YOUNGEST_FIRST" */
-    killSelection?: FieldInput<"YOUNGEST_FIRST" | "OLDEST_FIRST">;
+    killSelection?: FieldInput<OneOf<"YOUNGEST_FIRST" | "OLDEST_FIRST">>;
     ports?: FieldInput<readonly FieldInput<number>[]>;
     uris?: FieldInput<readonly FieldInput<string>[]>;
     ipAddress?: FieldInput<Open<AppIpAddress>>;
@@ -83,7 +83,7 @@ export type AppDefinition = {
 };
 
 export type AppContainer = {
-    type?: FieldInput<"MESOS" | "DOCKER">;
+    type?: FieldInput<OneOf<"MESOS" | "DOCKER">>;
     docker?: FieldInput<Open<AppContainerDocker>>;
     appc?: FieldInput<Open<AppContainerAppc>>;
     linuxInfo?: unknown;
@@ -99,7 +99,7 @@ export type AppContainerDocker = {
     privileged?: FieldInput<boolean>;
     parameters?: FieldInput<readonly FieldInput<Open<AppContainerDockerParameter>>[]>;
     pullConfig?: FieldInput<Open<AppContainerDockerPullConfig>>;
-    network?: FieldInput<"BRIDGE" | "HOST" | "NONE" | "USER">;
+    network?: FieldInput<OneOf<"BRIDGE" | "HOST" | "NONE" | "USER">>;
     portMappings?: FieldInput<readonly FieldInput<Open<AppContainerDockerPortMapping>>[]>;
     credential?: FieldInput<Open<AppContainerDockerCredential>>;
 };
@@ -122,7 +122,7 @@ export type AppContainerDockerPortMapping = {
     /** Allowed: lower-case letters, digits and hyphens, e.g. http-api. */
     name?: FieldInput<string>;
     /** @default "tcp" */
-    protocol?: FieldInput<"tcp" | "udp" | "udp,tcp">;
+    protocol?: FieldInput<OneOf<"tcp" | "udp" | "udp,tcp">>;
     /** A whole number, 0..65535. @default 0 */
     servicePort?: FieldInput<number>;
     networkNames?: FieldInput<readonly FieldInput<string>[]>;
@@ -144,7 +144,7 @@ export type AppContainerAppc = {
 export type AppContainerVolume = {
     containerPath: FieldInput<string>;
     hostPath?: FieldInput<string>;
-    mode?: FieldInput<"RO" | "RW">;
+    mode?: FieldInput<OneOf<"RO" | "RW">>;
     persistent?: FieldInput<Open<AppContainerVolumePersistent>>;
     external?: FieldInput<Open<AppContainerVolumeExternal>>;
     secret?: FieldInput<string>;
@@ -152,7 +152,7 @@ export type AppContainerVolume = {
 
 export type AppContainerVolumePersistent = {
     /** @default "root" */
-    type?: FieldInput<"root" | "path" | "mount">;
+    type?: FieldInput<OneOf<"root" | "path" | "mount">>;
     /** A whole number. */
     size: FieldInput<number>;
     /** A whole number, 0 or more. */
@@ -180,7 +180,7 @@ export type AppContainerPortMapping = {
     /** Allowed: lower-case letters, digits and hyphens, e.g. http-api. */
     name?: FieldInput<string>;
     /** @default "tcp" */
-    protocol?: FieldInput<"tcp" | "udp" | "udp,tcp">;
+    protocol?: FieldInput<OneOf<"tcp" | "udp" | "udp,tcp">>;
     /** A whole number, 0..65535. @default 0 */
     servicePort?: FieldInput<number>;
     networkNames?: FieldInput<readonly FieldInput<string>[]>;
@@ -225,9 +225,9 @@ export type AppHealthCheck = {
     /** A whole number, 0 or more. */
     portIndex?: FieldInput<number>;
     /** @default "HTTP" */
-    protocol?: FieldInput<"HTTP" | "HTTPS" | "TCP" | "COMMAND" | "MESOS_TCP" | "MESOS_HTTP" | "MESOS_HTTPS">;
+    protocol?: FieldInput<OneOf<"HTTP" | "HTTPS" | "TCP" | "COMMAND" | "MESOS_TCP" | "MESOS_HTTP" | "MESOS_HTTPS">>;
     /** @default "IPv4" */
-    ipProtocol?: FieldInput<"IPv4" | "IPv6">;
+    ipProtocol?: FieldInput<OneOf<"IPv4" | "IPv6">>;
     /** A whole number, 0 or more. @default 20 */
     timeoutSeconds?: FieldInput<number>;
     /** A whole number, 0 or more. @default 15 */
@@ -266,7 +266,7 @@ export type AppCheckHttp = {
     port?: FieldInput<number>;
     path?: FieldInput<string>;
     /** @default "HTTP" */
-    scheme?: FieldInput<"HTTP" | "HTTPS">;
+    scheme?: FieldInput<OneOf<"HTTP" | "HTTPS">>;
 };
 
 export type AppCheckTcp = {
@@ -280,7 +280,7 @@ export type AppNetwork = {
     /** Allowed: lower-case letters, digits and hyphens, e.g. http-api. */
     name?: FieldInput<string>;
     /** @default "container" */
-    mode?: FieldInput<"host" | "container" | "container/bridge">;
+    mode?: FieldInput<OneOf<"host" | "container" | "container/bridge">>;
     labels?: FieldInput<Open<Record<string, FieldInput<string>>>>;
 };
 
@@ -291,14 +291,14 @@ export type AppPortDefinition = {
     /** Allowed: lower-case letters, digits and hyphens, e.g. http-api. */
     name?: FieldInput<string>;
     /** @default "tcp" */
-    protocol?: FieldInput<"tcp" | "udp" | "udp,tcp">;
+    protocol?: FieldInput<OneOf<"tcp" | "udp" | "udp,tcp">>;
 };
 
 export type AppReadinessCheck = {
     /** Allowed: lower-case letters, digits and hyphens, e.g. http-api. @default "readinessCheck" */
     name?: FieldInput<string>;
     /** @default "HTTP" */
-    protocol?: FieldInput<"HTTP" | "HTTPS">;
+    protocol?: FieldInput<OneOf<"HTTP" | "HTTPS">>;
     /** @default "/" */
     path?: FieldInput<string>;
     /** Allowed: lower-case letters, digits and hyphens, e.g. http-api. @default "http-api" */
@@ -316,7 +316,7 @@ export type AppResidency = {
     /** A whole number, 0 or more. @default 3600 */
     relaunchEscalationTimeoutSeconds?: FieldInput<number>;
     /** @default "WAIT_FOREVER" */
-    taskLostBehavior?: FieldInput<"WAIT_FOREVER" | "RELAUNCH_AFTER_TIMEOUT">;
+    taskLostBehavior?: FieldInput<OneOf<"WAIT_FOREVER" | "RELAUNCH_AFTER_TIMEOUT">>;
 };
 
 export type AppResourceLimits = {

@@ -4,6 +4,9 @@ import type * as pulumi from "@pulumi/pulumi";
 /** The value of a field: known now or later, or left out. */
 export type FieldInput<Value> = pulumi.Input<Value | null | undefined>;
 
+/** One of some words. The servers accept them in capitals and in small letters. */
+export type OneOf<Word extends string> = Word | Lowercase<Word> | Uppercase<Word>;
+
 /**
  * Any object but a list. It must have a member and no index signature: in a union with `object` or a `Record`, the
  * compiler would accept every literal.

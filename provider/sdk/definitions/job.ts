@@ -1,5 +1,5 @@
 // Generated from the field tables of the checks by `npm run generated`. Do not edit.
-import type { FieldInput, Open } from "./inputs";
+import type { FieldInput, OneOf, Open } from "./inputs";
 
 /** A job, as in Metronome's API. */
 export type JobDefinition = {
@@ -59,7 +59,7 @@ export type JobRunPlacement = {
 
 export type JobRunPlacementConstraint = {
     attribute: FieldInput<string>;
-    operator: FieldInput<"EQ" | "IS" | "LIKE" | "UNLIKE">;
+    operator: FieldInput<OneOf<"EQ" | "IS" | "LIKE" | "UNLIKE">>;
     value?: FieldInput<string>;
 };
 
@@ -96,7 +96,7 @@ export type JobRunUcr = {
 export type JobRunUcrImage = {
     id: FieldInput<string>;
     /** @default "docker" */
-    kind?: FieldInput<"docker" | "appc">;
+    kind?: FieldInput<OneOf<"docker" | "appc">>;
     /** @default false */
     forcePull?: FieldInput<boolean>;
 };
@@ -104,19 +104,19 @@ export type JobRunUcrImage = {
 export type JobRunVolume = {
     containerPath: FieldInput<string>;
     hostPath?: FieldInput<string>;
-    mode?: FieldInput<"RO" | "RW">;
+    mode?: FieldInput<OneOf<"RO" | "RW">>;
     secret?: FieldInput<string>;
 };
 
 export type JobRunRestart = {
     /** @default "NEVER" */
-    policy?: FieldInput<"NEVER" | "ON_FAILURE">;
+    policy?: FieldInput<OneOf<"NEVER" | "ON_FAILURE">>;
     /** A whole number, 1 or more. */
     activeDeadlineSeconds?: FieldInput<number>;
 };
 
 export type JobRunNetwork = {
-    mode: FieldInput<"host" | "container" | "container/bridge">;
+    mode: FieldInput<OneOf<"host" | "container" | "container/bridge">>;
     name?: FieldInput<string>;
     labels?: FieldInput<Open<Record<string, FieldInput<string>>>>;
 };

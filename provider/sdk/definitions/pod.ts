@@ -1,5 +1,5 @@
 // Generated from the field tables of the checks by `npm run generated`. Do not edit.
-import type { FieldInput, Open } from "./inputs";
+import type { FieldInput, OneOf, Open } from "./inputs";
 
 /** A pod, as in Marathon's API. */
 export type PodDefinition = {
@@ -85,7 +85,7 @@ export type PodContainerEndpoint = {
 };
 
 export type PodContainerImage = {
-    kind: FieldInput<"DOCKER" | "APPC">;
+    kind: FieldInput<OneOf<"DOCKER" | "APPC">>;
     id: FieldInput<string>;
     forcePull?: FieldInput<boolean>;
     labels?: FieldInput<Open<Record<string, FieldInput<string>>>>;
@@ -120,7 +120,7 @@ export type PodContainerHealthCheckHttp = {
     endpoint: FieldInput<string>;
     path?: FieldInput<string>;
     /** @default "HTTP" */
-    scheme?: FieldInput<"HTTP" | "HTTPS">;
+    scheme?: FieldInput<OneOf<"HTTP" | "HTTPS">>;
 };
 
 export type PodContainerHealthCheckTcp = {
@@ -152,7 +152,7 @@ export type PodContainerCheckHttp = {
     endpoint: FieldInput<string>;
     path?: FieldInput<string>;
     /** @default "HTTP" */
-    scheme?: FieldInput<"HTTP" | "HTTPS">;
+    scheme?: FieldInput<OneOf<"HTTP" | "HTTPS">>;
 };
 
 export type PodContainerCheckTcp = {
@@ -205,7 +205,7 @@ export type PodVolume = {
 
 export type PodVolumePersistent = {
     /** @default "root" */
-    type?: FieldInput<"root" | "path" | "mount">;
+    type?: FieldInput<OneOf<"root" | "path" | "mount">>;
     /** A whole number. */
     size: FieldInput<number>;
     /** A whole number, 0 or more. */
@@ -218,13 +218,13 @@ export type PodNetwork = {
     /** Allowed: lower-case letters, digits and hyphens, e.g. http-api. */
     name?: FieldInput<string>;
     /** @default "container" */
-    mode?: FieldInput<"host" | "container" | "container/bridge">;
+    mode?: FieldInput<OneOf<"host" | "container" | "container/bridge">>;
     labels?: FieldInput<Open<Record<string, FieldInput<string>>>>;
 };
 
 export type PodScaling = {
     /** @default "fixed" */
-    kind?: FieldInput<"fixed">;
+    kind?: FieldInput<OneOf<"fixed">>;
     /** A whole number, 0 or more. @default 1 */
     instances?: FieldInput<number>;
     /** A whole number, 0 or more. */
@@ -236,7 +236,7 @@ export type PodScheduling = {
     upgrade?: FieldInput<Open<PodSchedulingUpgrade>>;
     placement?: FieldInput<Open<PodSchedulingPlacement>>;
     /** @default "YOUNGEST_FIRST" */
-    killSelection?: FieldInput<"YOUNGEST_FIRST" | "OLDEST_FIRST">;
+    killSelection?: FieldInput<OneOf<"YOUNGEST_FIRST" | "OLDEST_FIRST">>;
     unreachableStrategy?: FieldInput<"disabled" | Open<PodSchedulingUnreachableStrategy>>;
 };
 
@@ -263,7 +263,7 @@ export type PodSchedulingPlacement = {
 
 export type PodSchedulingPlacementConstraint = {
     fieldName: FieldInput<string>;
-    operator: FieldInput<"UNIQUE" | "CLUSTER" | "GROUP_BY" | "LIKE" | "UNLIKE" | "MAX_PER" | "IS">;
+    operator: FieldInput<OneOf<"UNIQUE" | "CLUSTER" | "GROUP_BY" | "LIKE" | "UNLIKE" | "MAX_PER" | "IS">>;
     value?: FieldInput<string>;
 };
 

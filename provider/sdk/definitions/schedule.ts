@@ -1,5 +1,5 @@
 // Generated from the field tables of the checks by `npm run generated`. Do not edit.
-import type { FieldInput } from "./inputs";
+import type { FieldInput, OneOf } from "./inputs";
 
 /** A schedule of a job, as in Metronome's API. */
 export type ScheduleDefinition = {
@@ -11,7 +11,7 @@ export type ScheduleDefinition = {
     /** A whole number, 1 or more. @default 900 */
     startingDeadlineSeconds?: FieldInput<number>;
     /** @default "ALLOW" */
-    concurrencyPolicy?: FieldInput<"ALLOW" | "FORBID">;
+    concurrencyPolicy?: FieldInput<OneOf<"ALLOW" | "FORBID">>;
     /** @default true */
     enabled?: FieldInput<boolean>;
     /** @deprecated This field is reported by the server, and ignored in a definition. */
