@@ -8,6 +8,8 @@ import type { Route } from "./ssh/connection";
 export interface SchedulerHealth {
     /** `host:port`; undefined when the server knows no leader. */
     readonly leader: string | undefined;
+    /** The server, or the leader that it forwards to, refuses the login. @default false */
+    readonly isRefused?: boolean;
 }
 
 export interface SchedulerServer {
@@ -59,6 +61,7 @@ export const schedulerClient: SchedulerClient = {
             const { href } = new URL(LEADER_PATHS[kind] ?? OWN_STATUS_PATH, url);
             const { response, text } = await requestText(href, { headers, ca, route }, TIMEOUT_MS);
             if (response.statusCode === 200) return { leader: parseLeader(text) };
+            if (response.statusCode === 401) return { leader: undefined, isRefused: true };
             return { leader: kind === "metronome" ? inferMetronomeLeader(url, response, text) : undefined };
         } catch {
             return undefined;

@@ -21,17 +21,6 @@ import { closeZooKeeperState, lockOutFormerServers, shareZooKeeperState } from "
 
 const serviceOf = (config: HostConfigInputs): SchedulerService => config.service as SchedulerService;
 
-/**
- * Whether a server cannot forward questions to the leader during this change: between HTTP and HTTPS, between authorities that have
- * nothing in common, or between passwords. The leader changes last, so a new password is then known to all others.
- */
-function cannotReachLeader({ before, config, role }: PreparedHost): boolean {
-    if (before === undefined) return false;
-    if (config.previous?.login !== undefined && role !== "leader") return true;
-    const [old, now] = [serviceOf(before).tls, serviceOf(config).tls];
-    return old === undefined || now === undefined ? old !== now : !sharesAuthority(old.ca, now.ca);
-}
-
 /** The name of the member at an address. */
 function findMember(config: HostConfigInputs, leader: string | undefined): string | undefined {
     const { members, port } = serviceOf(config);
@@ -64,18 +53,37 @@ export class SchedulerStrategy implements Strategy {
         return this.client.getHealth(server, previous);
     }
 
-    /** Includes servers that have no certificate yet. They are asked without a password, because it would be sent in plain text. */
-    private async readAnyHealth(config: HostConfigInputs, address: string): Promise<SchedulerHealth | undefined> {
+    /** Finds a server that has no certificate yet. It is asked without a password, which would be sent in plain text. */
+    private async readPlainHealth(config: HostConfigInputs, address: string): Promise<SchedulerHealth | undefined> {
         const { port, kind, tls } = serviceOf(config);
-        const health = await this.readHealth(config, address);
-        const plain = { kind, url: `http://${address}:${port}`, route: config.connection };
-        return health ?? (tls && this.client.getHealth(plain));
+        return tls && this.client.getHealth({ kind, url: `http://${address}:${port}`, route: config.connection });
+    }
+
+    /**
+     * Whether a server cannot forward questions to the leader during this change: between passwords, between HTTP and HTTPS, or between
+     * authorities that have nothing in common. The leader changes last, so all others then have its new password.
+     */
+    private async cannotReachLeader(host: PreparedHost, health: SchedulerHealth): Promise<boolean> {
+        const { before, config, role } = host;
+        if (health.isRefused === true) return role !== "leader";
+        const { tls: now, members } = serviceOf(config);
+        if (before === undefined) {
+            const others = members.filter(({ name }) => name !== host.host);
+            const plain = await Promise.all(others.map(({ address }) => this.readPlainHealth(config, address)));
+            return plain.some((other) => other !== undefined);
+        }
+        const old = serviceOf(before).tls;
+        return old === undefined || now === undefined ? old !== now : !sharesAuthority(old.ca, now.ca);
     }
 
     public async readRoles([first]: readonly HostConfigInputs[]): Promise<ReadonlyMap<string, Role>> {
         if (first === undefined) return new Map();
         const { members } = serviceOf(first);
-        const healths = await Promise.all(members.map(({ address }) => this.readAnyHealth(first, address)));
+        const healths = await Promise.all(
+            members.map(
+                async ({ address }) => (await this.readHealth(first, address)) ?? this.readPlainHealth(first, address),
+            ),
+        );
         const leaders = healths.map((health) => findMember(first, health?.leader));
         return new Map(
             members.map(({ name }, index): [string, Role] => {
@@ -113,7 +121,7 @@ export class SchedulerStrategy implements Strategy {
             const health = address && (await this.readHealth(config, address));
             if (!health) return undefined;
             problem = "it knows no leader";
-            return health.leader ?? (cannotReachLeader(host) ? "" : undefined);
+            return health.leader ?? ((await this.cannotReachLeader(host, health)) ? "" : undefined);
         };
         const leader = await waitForHost(
             host,

@@ -154,13 +154,27 @@ test("a leader with the previous password is found during a change of the passwo
     expect(asked).toEqual(["10.0.0.1 new", "10.0.0.1 old"]);
     expect(withPreviousAccess(now, now)).toBe(now);
     // A server with the new password, whose leader has the old one, accepts neither of them.
-    const refusing = strategyOf({ health: { "10.0.0.1": { leader: undefined } } });
+    const refusing = strategyOf({ health: { "10.0.0.1": { leader: undefined, isRefused: true } } });
     const standby = prepared("m1", { config: withPreviousAccess(now, old), before: old });
     await refusing.waitUntilHealthy(standby.one);
     expect(standby.messages).toEqual(["answers; it will find the leader when all servers have changed"]);
     // When the leader changes, all others have the new password.
     const last = prepared("m1", { config: withPreviousAccess(now, old), before: old, role: "leader" });
     await expect(refusing.waitUntilHealthy(last.one)).rejects.toThrow("it knows no leader");
+});
+
+test("a server that joins while the password changes, or while TLS begins, is healthy when it answers", async () => {
+    const joining = { before: undefined, role: "absent", isNew: true } as const;
+    const waits = ["answers; it will find the leader when all servers have changed"];
+    const refused = prepared("m1", joining);
+    await strategyOf({ health: { "10.0.0.1": { leader: undefined, isRefused: true } } }).waitUntilHealthy(refused.one);
+    expect(refused.messages).toEqual(waits);
+
+    const secure = prepared("m1", { ...joining, config: hostConfig("m1", { ...service, tls: {} }) });
+    const alone = { "10.0.0.1": { leader: undefined } };
+    await expect(strategyOf({ health: alone }).waitUntilHealthy(secure.one)).rejects.toThrow("it knows no leader");
+    await strategyOf({ health: { ...alone, "10.0.0.2": serving["10.0.0.2"] } }).waitUntilHealthy(secure.one);
+    expect(secure.messages).toEqual(waits);
 });
 
 test("both passwords open the state in ZooKeeper from before the change until the server is healthy", async () => {
