@@ -1,7 +1,7 @@
 /** The search of a site's weeks (tests/support/weeks) on simulated hosts. Each week begins with a new site, and ends at its first finding. */
 import { countRuns } from "../support/searches";
 import { REPLAY, SEED, Week } from "../support/weeks/week";
-import { SimulatedSite } from "../engine/simulatedSite";
+import { SimulatedSite } from "./simulatedSite";
 
 const WEEK_STEPS = REPLAY?.length ?? 10;
 const STEPS = REPLAY?.length ?? countRuns(2, 300);
