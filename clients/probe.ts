@@ -1,6 +1,7 @@
 /** Health probes of services without a quorum or a leader. They use plain TCP, which passes through a bastion. */
 import type { Duplex } from "node:stream";
 import { type DecodedPacket, type Question, streamDecode, streamEncode } from "dns-packet";
+import { coreKinds, type ServiceKind } from "../common/serviceKind";
 import type { Route } from "./ssh/connection";
 import { probePort } from "./ssh/dial";
 
@@ -9,7 +10,7 @@ export interface ProbedService {
     readonly port: number;
     /** Set for a name server: a domain that it is responsible for. */
     readonly domain?: string;
-    /** @default - the usual one of its kind, or "/" */
+    /** @default - that of its kind in the core, or "/" */
     readonly healthPath?: string;
 }
 
@@ -20,12 +21,7 @@ export interface ProbeClient {
 
 const TIMEOUT_MS = 3000;
 
-const HEALTH_PATHS: Readonly<Record<string, string>> = {
-    loadBalancer: "/healthy",
-    monitoring: "/-/ready",
-    autoscaler: "/health",
-    frontPage: "/health",
-};
+const kinds: Readonly<Record<string, ServiceKind>> = coreKinds;
 
 interface ProbedPort {
     readonly address: string;
@@ -75,7 +71,7 @@ export const askNameServer = (target: ProbedPort, question: Question): Promise<D
     ask(target, streamEncode({ type: "query", id: 1, questions: [question] }), parseDnsAnswer);
 
 export const probeClient: ProbeClient = {
-    async isHealthy({ kind, port, domain, healthPath = HEALTH_PATHS[kind] ?? "/" }, address, route) {
+    async isHealthy({ kind, port, domain, healthPath = kinds[kind]?.healthPath ?? "/" }, address, route) {
         const target = { address, port, route };
         if (domain !== undefined)
             return (await askNameServer(target, { type: "SOA", name: domain }))?.rcode === "NOERROR";

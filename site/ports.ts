@@ -90,6 +90,16 @@ export interface Placement {
     readonly ports: readonly Port[];
 }
 
+/** @returns none if the stack file has no such list of hosts */
+export function placeOn(
+    role: Placement["role"],
+    section: readonly string[],
+    [field, list]: readonly [string, readonly string[] | undefined],
+    ports: readonly Port[],
+): Placement[] {
+    return list === undefined ? [] : [{ role, section, hosts: { field, list }, ports }];
+}
+
 /** A placement on one of its hosts, or a host that is a bastion. */
 export interface HostUse extends Pick<Placement, "section" | "ports"> {
     readonly host: string;

@@ -1,20 +1,20 @@
 /** Schema of the stack file's key `pulumi-mesos:site`. Editors use it as schema/site.schema.json. */
 import * as z from "zod";
-import { autoscalerSchema } from "./schema/autoscale";
-import { backupSchema, type DataConfig, rehearsalSchema } from "./schema/backup";
+import { autoscalerSchema } from "./services/autoscaler/schema";
+import { backupSchema, type DataConfig, rehearsalSchema } from "./services/backup/schema";
 import { certificatesSchema } from "./schema/certificates";
-import { discoverySchema, loadBalancerSchema } from "./schema/discovery";
+import { discoverySchema, loadBalancerSchema } from "./services/discovery/schema";
 import { distributionSchema, pythonSchema, releaseArchive } from "./schema/distribution";
 import { firewallSchema } from "./schema/firewall";
-import { frontPageSchema } from "./schema/frontPage";
+import { frontPageSchema } from "./services/frontPage/schema";
 import { hostFilesSchema } from "./schema/hostFiles";
 import { hostsSchema, siteSshSchema } from "./schema/hosts";
 import { mastersSchema } from "./schema/masters";
-import { monitoringSchema } from "./schema/monitoring";
+import { monitoringSchema } from "./services/monitoring/schema";
 import { openstackSchema } from "./schema/openstack";
 import { pagesSchema } from "./schema/pages";
 import { poolSchema } from "./schema/pools";
-import { relaySchema } from "./schema/relay";
+import { relaySchema } from "./services/relay/schema";
 import { secretsSchema } from "./schema/secrets";
 import {
     definitionFolders,

@@ -2,15 +2,10 @@
 import { describeConsentForm, isNarrowConsent, parseConsents } from "../common/consent";
 import type { Issue } from "../common/issue";
 import { checkAuthorizedKeys } from "./checks/authorizedKeys";
-import { checkAutoscale } from "./checks/autoscale";
-import { checkBackup } from "./checks/backup";
-import { checkBackupData } from "./checks/backupData";
-import { checkDiscovery } from "./checks/discovery";
 import { checkDistributions } from "./checks/distributions";
 import { checkFirewall } from "./checks/firewall";
 import { checkFlags } from "./checks/flags";
 import { checkFrameworks } from "./checks/frameworks";
-import { checkFrontPage } from "./checks/frontPage";
 import { checkFurtherPorts } from "./checks/furtherPorts";
 import { checkHostnames } from "./checks/hostnames";
 import { checkBastions, checkHosts } from "./checks/hosts";
@@ -19,7 +14,6 @@ import { checkMasters } from "./checks/masters";
 import { checkMesosLimits } from "./checks/mesosLimits";
 import { checkMesosTls } from "./checks/mesosTls";
 import { checkMesosVersion } from "./checks/mesosVersion";
-import { checkMonitoring } from "./checks/monitoring";
 import { checkOpenStack } from "./checks/openstack";
 import { checkPages } from "./checks/pages";
 import { checkPools } from "./checks/pools";
@@ -43,6 +37,8 @@ import { expandHosts, type Host } from "./plan/hosts";
 import { checkRehearsal, omitDroppedErrors, rehearseSite } from "./plan/rehearsal";
 import { withTaskUsers } from "./plan/taskUsers";
 import type { SiteConfig, SiteDeclaration } from "./schema";
+import "./services";
+import { coreServices } from "./services/service";
 import { describeMoves } from "./upgrade/movedNetworks";
 import { siteSchema } from "./workloads/siteSchema";
 import { workloads } from "./workloads/workload";
@@ -71,31 +67,25 @@ const checks: readonly Check[] = [
     checkZooKeeper,
     checkMasters,
     checkPools,
-    checkAutoscale,
     checkPorts,
     checkFrameworks,
     checkSchedulers,
     checkSecrets,
     checkSetup,
-    checkDiscovery,
     checkWork,
-    checkWorkloads,
-    checkBackup,
-    checkBackupData,
+    checkRegistered,
     checkRehearsal,
     checkTaskUsers,
     checkMesosLimits,
     checkMesosTls,
     checkMesosVersion,
-    checkMonitoring,
-    checkFrontPage,
     checkPages,
     checkFlags,
     checkConfirm,
 ];
 
-function checkWorkloads(input: CheckInput, report: Report): void {
-    for (const { check } of workloads.list()) check(input, report);
+function checkRegistered(input: CheckInput, report: Report): void {
+    for (const { check } of [...workloads.list(), ...coreServices.list()]) check?.(input, report);
 }
 
 function checkConfirm({ site: { confirm, cluster } }: CheckInput, report: Report): void {

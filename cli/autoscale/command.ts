@@ -25,7 +25,7 @@ const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
 function readSettings({ file, site, plan }: ValidSite) {
     if (site.autoscaler === undefined) throw new UsageError(`${file} declares no autoscaler; see docs/autoscaling.md`);
-    return { ...site.autoscaler, cluster: site.cluster, address: plan.autoscaler?.connection.address };
+    return { ...site.autoscaler, cluster: site.cluster, address: plan.services.autoscaler[0]?.connection.address };
 }
 
 function createAutoscaler(location: StackLocation, bundle?: string): Autoscaler {

@@ -7,7 +7,7 @@ import { suggestName } from "../../common/nearest";
 import { quoteForShell } from "../../common/formats/shell";
 import { PROJECT_DIR } from "../../common/project";
 import { type OpenSite, openSite } from "../../operations/observe/connect";
-import { planBalancerAccess } from "../../site/plan/balancerAccess";
+import { planBalancerAccess } from "../../site/services/discovery/balancerAccess";
 import { principalSecret } from "../../site/plan/principals";
 import { routeToScheduler } from "../../site/plan/routes";
 import { schedulerServer } from "../../site/plan/schedulers";

@@ -7,7 +7,7 @@ import { storeKindOf } from "../../clients/backups/location";
 import { UsageError } from "../../common/errors";
 import { formatPrivateKey, formatPublicKey } from "../../common/formats/sshKey";
 import { runProcess } from "../../common/process";
-import { backupLocation, isForHosts } from "../../site/schema/backup";
+import { backupLocation, isForHosts } from "../../site/services/backup/schema";
 import { quote } from "./files";
 
 /** It needs no other machine, and is not lost with the hosts. */

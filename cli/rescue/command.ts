@@ -39,7 +39,7 @@ async function printBackups(call: Call): Promise<void> {
     const store = await openDeclaredStore(call);
     const names = (await store.listFolders()).filter((name) => parseBackupName(name) !== undefined).sort();
     printLine(names.length === 0 ? `${store.location} has no backups` : names.join("\n"));
-    if (call.site.plan.dataBackups === undefined || call.options.from !== undefined) return;
+    if (call.site.plan.services.dataBackup.length === 0 || call.options.from !== undefined) return;
     for (const [name, found] of await listDataSnapshots(await connectMachines(call).catch(() => call.site))) {
         if (found.kind === "unknown")
             call.progress.log(`warning: only its hosts can list the data ${name}: ${found.reason}`);

@@ -13,7 +13,7 @@ import { renderStackSchema } from "../../site/generate/stackSchema";
 import { formatOpenPorts, listOpenPorts, type OpenPorts } from "../../site/openPorts";
 import { describePlainSecret, listPlainSecrets } from "../../site/plainText";
 import { drawSite, insertPicture } from "../../site/picture";
-import { describeData, listDataSets } from "../../site/plan/dataSets";
+import { describeData, listDataSets } from "../../site/services/backup/dataSets";
 import { describeSoleHost, listSoleHosts } from "../../site/plan/soleHosts";
 import type { WorkSummary } from "../../site/plan/workSummary";
 import { ProgramDefinitions, type ProgramWork } from "../../site/programWork";

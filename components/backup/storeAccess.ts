@@ -1,7 +1,7 @@
 /** Allows the hosts' keys on an SSH store of backups. */
 import type * as pulumi from "@pulumi/pulumi";
 import { BackupAccess } from "../../provider/sdk";
-import { formatKnownHosts, KNOWN_HOSTS } from "../../site/plan/storeAccess";
+import { formatKnownHosts, KNOWN_HOSTS } from "../../site/services/backup/storeAccess";
 import type { SitePlan, StoreAccessPlan } from "../../site/plan/types";
 import { connectionThrough } from "../shared/host";
 import { scopedName } from "../shared/scope";

@@ -1,9 +1,12 @@
 /** The resources of planned monitoring. */
 import type * as pulumi from "@pulumi/pulumi";
-import type { SitePlan } from "../../site/plan/types";
+import type { HostSpec } from "../../site/plan/types";
 import { createHostConfig, type SiteContext } from "../shared/serviceHost";
 
-export interface MonitoringArgs extends NonNullable<SitePlan["monitoring"]> {
+export interface MonitoringArgs {
+    readonly monitors: readonly HostSpec[];
+    /** The node exporters. */
+    readonly nodes: readonly HostSpec[];
     readonly site: SiteContext;
     /** Services that must accept the credential of Prometheus before it starts. */
     readonly after: readonly pulumi.Resource[];

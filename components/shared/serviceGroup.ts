@@ -18,11 +18,11 @@ export function createServices(
 }
 
 /** A service on several hosts, with one resource for each. */
-export abstract class ServiceGroup extends pulumi.ComponentResource {
+export class ServiceGroup extends pulumi.ComponentResource {
     /** Resources that must exist before a client connects. */
     public readonly ready: readonly pulumi.Resource[];
 
-    protected constructor(type: string, name: string, args: ServiceGroupArgs, opts?: pulumi.ComponentResourceOptions) {
+    public constructor(type: string, name: string, args: ServiceGroupArgs, opts?: pulumi.ComponentResourceOptions) {
         super(`pulumi-mesos:${type}`, name, {}, opts);
         this.ready = createServices(this, args);
         this.registerOutputs({});

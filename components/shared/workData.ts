@@ -19,7 +19,7 @@ export interface SiteDataArgs {
     readonly site: SiteContext;
     /** They create the owners of the apps' data. */
     readonly pools: readonly pulumi.Resource[];
-    /** The services of `plan.dataBackups`, in the same order. */
+    /** The services of `plan.services.dataBackup`, in the same order. */
     readonly timers: readonly pulumi.Resource[];
 }
 
@@ -45,7 +45,7 @@ class SiteData extends pulumi.ComponentResource {
         for (const data of all) {
             const { spec, path, service, app, backup } = data;
             const deployed = findDeployedHost(data, recorded);
-            const timer = timers.filter((_, index) => plan.dataBackups?.[index]?.host === spec.host);
+            const timer = timers.filter((_, index) => plan.services.dataBackup[index]?.host === spec.host);
             const after = [...hostDependencies([spec], site), ...timer, ...(app === undefined ? [] : pools)];
             const instance = site.hosts.get(spec.host)?.machine?.instance;
             const isOnVolume = spec.mount !== undefined && isBelow(path, spec.mount);
@@ -68,7 +68,8 @@ class SiteData extends pulumi.ComponentResource {
                     app,
                     marathon: app === undefined ? undefined : site.marathon,
                     backup,
-                    witnesses: backup === undefined ? undefined : plan.backups.slice(0, WITNESSES).map(describe),
+                    witnesses:
+                        backup === undefined ? undefined : plan.services.backup.slice(0, WITNESSES).map(describe),
                 },
                 { parent: this, dependsOn: orderDependencies(spec.host, after, site) },
             );

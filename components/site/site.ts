@@ -9,16 +9,13 @@ import { declaredPrincipals, principalSecret } from "../../site/plan/principals"
 import { routeTo, routeToScheduler } from "../../site/plan/routes";
 import type { WorkPlan } from "../../site/plan/work";
 import type { ProgramWork } from "../../site/programWork";
-import { Autoscaler } from "../autoscale/autoscaler";
+import { coreServices } from "../../site/services/service";
 import { HostBackups } from "../backup/hostBackups";
 import { MarathonWork } from "../marathon/marathonWork";
 import { type AgentPoolArgs, type IAgentPool, waitForAgents } from "../mesos/agents";
 import type { IMesosMasters, MesosMastersArgs } from "../mesos/masters";
 import { createOperatorSettings } from "../mesos/operatorSettings";
-import { FrameworkRelays } from "../mesos/frameworkRelays";
 import { MetronomeWork } from "../metronome/metronomeWork";
-import { FrontPages } from "../monitoring/frontPages";
-import { LoginProxies } from "../monitoring/loginProxies";
 import type { MonitoringArgs } from "../monitoring/monitors";
 import type { SiteCloud } from "../openstack";
 import type { ProgramCloud } from "../openstack/programCloud";
@@ -34,7 +31,7 @@ import { waitForRegistration, waitWithoutDependency } from "../shared/outputs";
 import type { IScheduler, SchedulerServiceArgs } from "../shared/schedulerService";
 import { findScope, scopedName } from "../shared/scope";
 import { SiteSecrets } from "../shared/secrets";
-import type { ServiceGroupArgs } from "../shared/serviceGroup";
+import { ServiceGroup, type ServiceGroupArgs } from "../shared/serviceGroup";
 import type { SiteContext } from "../shared/serviceHost";
 import type { GivenSecrets } from "../shared/stackConfig";
 import type { PlannedSite } from "../shared/stackFile";
@@ -179,7 +176,7 @@ export class Site {
         const hosts = { plan, packages, secrets: this.secrets, lacksAddresses: !missing.isEmpty, ...machines };
         this.routes = {
             masters: routeArgs(routeTo(site, plan.masters.members), machines.hosts),
-            balancers: routeArgs(routeTo(site, plan.loadBalancers), machines.hosts),
+            balancers: routeArgs(routeTo(site, plan.services.loadBalancer), machines.hosts),
             marathon: routeArgs(routeToScheduler(site, "marathon"), machines.hosts),
             metronome: routeArgs(routeToScheduler(site, "metronome"), machines.hosts),
         };
@@ -246,23 +243,23 @@ export class Site {
         );
     }
 
-    /** Backups, relays, the front page, logins, monitoring and the autoscaler. @returns the timers of `backup.data` */
+    /** The registered services, except discovery, which waits for Marathon. @returns the timers of `backup.data` */
     private createServicesBesideMesos(): readonly pulumi.Resource[] {
         const { plan, scoped } = this;
+        const { backup, dataBackup, monitoring: monitors, nodeExporter: nodes } = plan.services;
         const options = this.optionsFor("masters");
         const args = { site: this.context, after: this.quorum };
-        if (plan.backups.length > 0) new HostBackups(scoped("backups"), { members: plan.backups, ...args }, options);
+        if (backup.length > 0) new HostBackups(scoped("backups"), { members: backup, ...args }, options);
         const dataBackups =
-            plan.dataBackups &&
-            new HostBackups(scoped("data-backups"), { ...args, members: plan.dataBackups, after: [] }, this.options);
-        if (plan.relays !== undefined)
-            new FrameworkRelays(scoped("relays"), { members: plan.relays, ...args }, options);
-        if (plan.autoscaler !== undefined)
-            new Autoscaler(scoped("autoscaler"), { members: [plan.autoscaler], ...args }, options);
-        if (plan.frontPages !== undefined)
-            new FrontPages(scoped("front-page"), { members: plan.frontPages, ...args }, options);
-        if (plan.logins !== undefined) new LoginProxies(scoped("logins"), { members: plan.logins, ...args }, options);
-        if (plan.monitoring !== undefined) this.layout.monitoring({ ...plan.monitoring, ...args }, options);
+            dataBackup.length > 0
+                ? new HostBackups(scoped("data-backups"), { ...args, members: dataBackup, after: [] }, this.options)
+                : undefined;
+        for (const { kind, component } of coreServices.list()) {
+            const members = plan.services[kind];
+            if (component !== undefined && members.length > 0)
+                new ServiceGroup(component.type, scoped(component.name), { members, ...args }, options);
+        }
+        if (monitors.length > 0) this.layout.monitoring({ monitors, nodes, ...args }, options);
         return dataBackups?.ready ?? [];
     }
 
@@ -338,7 +335,7 @@ export class Site {
 
     /** @returns the load balancers */
     private createDiscovery(marathon: IScheduler | undefined): readonly pulumi.Resource[] {
-        const { loadBalancers, nameServers } = this.plan;
+        const { loadBalancer: loadBalancers, nameServer: nameServers } = this.plan.services;
         const args = { site: this.context, after: [...this.quorum, ...(marathon?.ready ?? [])] };
         const create = (kind: "loadBalancer" | "discovery", members: typeof nameServers) =>
             members.length === 0 ? [] : this.layout.access(kind, { members, ...args }, this.options);

@@ -5,7 +5,7 @@ import { asObject, asString } from "../../common/json";
 import { failureReason, runProcess } from "../../common/process";
 import { PROJECT_DIR } from "../../common/project";
 import { loadStack } from "../../site/load";
-import { AUTOSCALER_BUNDLE } from "../../site/plan/autoscaler";
+import { AUTOSCALER_BUNDLE } from "../../site/services/autoscaler/index";
 import type { StackLocation } from "../../stack/location";
 
 const TIMEOUT_SEC = 600;

@@ -3,7 +3,7 @@ import { formatCount, formatNames } from "../../common/wording";
 import type { Waiting } from "../../programs/sharing/waiting";
 import type { Resize } from "../../site/plan/elastic";
 import { type EmptyAgent, packTasks } from "../../definitions/placement/packing";
-import type { AutoscaleLimits } from "../../site/schema/autoscale";
+import type { AutoscaleLimits } from "../../site/services/autoscaler/schema";
 
 /** A declared host of an elastic pool. */
 export interface Slot extends EmptyAgent {

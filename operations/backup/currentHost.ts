@@ -3,7 +3,7 @@ import { formatCall, RUN_FIRST_LINE } from "../../clients/ssh/python";
 import { UserError } from "../../common/errors";
 import ask from "../../programs/backup/mesos_ask.py";
 import { listRecordedServices } from "../../site/change/hostRename";
-import { timerPaths } from "../../site/plan/backupPaths";
+import { timerPaths } from "../../site/services/backup/paths";
 import type { StackState } from "../../stack/pulumiStack";
 import { runPython } from "../rescue/hosts";
 import { type Member, parseOwnState, type RescueSite } from "../rescue/site";
@@ -24,7 +24,7 @@ export async function requireCurrentHost(
     const recorded = state === undefined ? [] : listRecordedServices(parseOwnState(site, state.text));
     if (recorded.length > 0 && !recorded.some((one) => one.connection.address === connection.address))
         throw refuse(`the stack file names ${host}, but the deployed site has no host at ${connection.address}`);
-    if (site.plan.backups.length === 0) return;
+    if (site.plan.services.backup.length === 0) return;
     const input = Buffer.from(formatCall({ mesos_ask: ask }, "explain_given_up", timerPaths));
     const answer = await runPython(member, "claims", RUN_FIRST_LINE, { input, timeoutSec: STORE_SEC }).catch(
         () => "null",

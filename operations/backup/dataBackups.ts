@@ -3,8 +3,8 @@ import type { Ssh } from "../../clients/ssh/ssh";
 import { confirms } from "../../common/consent";
 import { firstLine, UserError } from "../../common/errors";
 import { lookUp, type Lookup } from "../../common/lookup";
-import { dataPaths } from "../../site/plan/backupPaths";
-import { listDataSets } from "../../site/plan/dataSets";
+import { dataPaths } from "../../site/services/backup/paths";
+import { listDataSets } from "../../site/services/backup/dataSets";
 import type { HostSpec } from "../../site/plan/types";
 import { runOnEach } from "../rescue/hosts";
 import type { RescueContext, RescueSite } from "../rescue/site";
@@ -101,7 +101,7 @@ const summarize = (troubles: readonly string[]): readonly string[] =>
     troubles.length > 3 ? [...troubles.slice(0, 2), `and ${troubles.length - 2} more`] : troubles;
 
 export async function readDataAges({ site, plan }: PlannedSite, ssh: Ssh): Promise<DataAge[]> {
-    const specs = (plan.dataBackups ?? []).filter(({ offline }) => offline !== true);
+    const specs = plan.services.dataBackup.filter(({ offline }) => offline !== true);
     const answers = await runOnEach(specs, async (spec) => ({
         host: spec.host,
         found: await lookUp(readRecords(spec, ssh)),

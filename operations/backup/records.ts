@@ -4,7 +4,7 @@ import type { BackupStore } from "../../clients/backups/backupStore";
 import { manifestName } from "../../clients/backups/location";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { quoteForShell } from "../../common/formats/shell";
-import { lastBackupFile } from "../../site/plan/backup";
+import { lastBackupFile } from "../../site/services/backup/plan";
 import { backupParts, findLatest, parseManifest } from "../rescue/manifest";
 import type { Member } from "../rescue/site";
 

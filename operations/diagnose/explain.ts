@@ -6,7 +6,7 @@ import type { MesosState } from "../../clients/mesos/state";
 import { withGpuPolicy } from "../../definitions/placement/rule";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import type { FrameworkStatus } from "../../programs/service/frameworkStatus";
-import { listDataSets } from "../../site/plan/dataSets";
+import { listDataSets } from "../../site/services/backup/dataSets";
 import { findGpuPolicy } from "../../site/plan/gpuPolicy";
 import { listDataFolders } from "../../site/plan/hostSpec";
 import { schedulerRole, schedulerUser } from "../../site/plan/schedulers";

@@ -1,5 +1,5 @@
 /** The work that has stopped with a host, and the way to bring it back. */
-import { listDataSets } from "../../site/plan/dataSets";
+import { listDataSets } from "../../site/services/backup/dataSets";
 import { listSoleHosts, type SoleHost } from "../../site/plan/soleHosts";
 import type { SiteServers } from "../observe/servers";
 import { readDefinitionStates } from "../observe/work/definitions";

@@ -12,7 +12,7 @@ import type { Ssh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
 import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import type { SitePlan, WorkPlan } from "../../site";
-import { planBalancerAccess } from "../../site/plan/balancerAccess";
+import { planBalancerAccess } from "../../site/services/discovery/balancerAccess";
 import { routeTo, routeToScheduler } from "../../site/plan/routes";
 import { listAgents } from "../../site/plan/services";
 import type { NamedAgent, SchedulerPlan, ServerPlan } from "../../site/plan/types";
@@ -119,7 +119,9 @@ export class SiteServers {
     public async askBalancers(app?: string): Promise<BalancerAnswer[]> {
         const { site, plan } = this.access;
         const urls = planBalancerAccess(site, plan)?.urls.filter((url) => !hasPlaceholder(url)) ?? [];
-        return urls.length === 0 ? [] : askBalancers({ urls, route: routeTo(this.access, plan.loadBalancers) }, app);
+        return urls.length === 0
+            ? []
+            : askBalancers({ urls, route: routeTo(this.access, plan.services.loadBalancer) }, app);
     }
 
     public readMesos(): Promise<MesosState | undefined> {

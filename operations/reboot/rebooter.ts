@@ -8,7 +8,7 @@ import type { HostConfigDependencies } from "../../provider/resources/hostConfig
 import { isServing, type Role } from "../../provider/rollout/order";
 import { watchRestarts } from "../../provider/rollout/restarts";
 import type { PreparedHost } from "../../provider/rollout/strategy";
-import { ADDRESS_UNIT } from "../../site/plan/sharedAddress";
+import { ADDRESS_UNIT } from "../../site/services/discovery/sharedAddress";
 import { titleInSentence } from "../../site/serviceKinds";
 import type { DeployedHost } from "./hosts";
 import { HostSteps, type Phase, type RebootSettings } from "./hostSteps";

@@ -8,7 +8,11 @@ import { Choices } from "../../site/deployed/choices";
 import { choosePorts } from "../../site/deployed/chosenPorts";
 import { readPlace } from "../../site/deployed/place";
 import { selectSiteResources } from "../../site/deployed/record";
-import { type BackupPartSettings, registryBackupSettings, zookeeperBackupSettings } from "../../site/plan/backup";
+import {
+    type BackupPartSettings,
+    registryBackupSettings,
+    zookeeperBackupSettings,
+} from "../../site/services/backup/plan";
 import { keepMembers } from "../../site/plan/elastic";
 import { expandHosts, resolveHosts } from "../../site/plan/hosts";
 import { makePlan } from "../../site/plan/site";

@@ -4,8 +4,8 @@ import { storeKindOf } from "../../clients/backups/location";
 import type { S3Access } from "../../clients/backups/s3Store";
 import { openStore } from "../../clients/backups/store";
 import { firstLine, UserError } from "../../common/errors";
-import { s3Secrets } from "../../site/plan/storeAccess";
-import { listStoreConnections } from "../../site/plan/storeConnections";
+import { s3Secrets } from "../../site/services/backup/storeAccess";
+import { listStoreConnections } from "../../site/services/backup/storeConnections";
 import { addMachineConnections, requireBackup, type RescueContext, type RescueSite } from "./site";
 
 const ACCESS_KEY_VARIABLE = "PULUMI_MESOS_S3_ACCESS_KEY";

@@ -1,8 +1,8 @@
 /** Tells the store which hosts now continue the backups, so that their predecessors cannot if they return. */
 import { firstLine } from "../../common/errors";
 import { askTwice } from "../../common/lookup";
-import { claimArguments } from "../../site/plan/backup";
-import { listDataSets } from "../../site/plan/dataSets";
+import { claimArguments } from "../../site/services/backup/plan";
+import { listDataSets } from "../../site/services/backup/dataSets";
 import { HostData } from "../rescue/data/hostData";
 import { COPY_SEC, runOnEach, runPython } from "../rescue/hosts";
 import type { RescueContext, RescueSite } from "../rescue/site";
@@ -11,7 +11,7 @@ type Claim = () => Promise<unknown>;
 
 /** One for each timer. @param silent names of hosts that are not asked */
 export function listHostClaims({ site, plan }: RescueSite, silent: readonly string[]): Claim[] {
-    const servers = plan.backups.filter(({ host, offline }) => !silent.includes(host) && offline !== true);
+    const servers = plan.services.backup.filter(({ host, offline }) => !silent.includes(host) && offline !== true);
     const stores = listDataSets(site).map((set) => new HostData(plan, set, silent));
     return [
         ...servers.map((spec) => () => runPython(spec, "claim", claimArguments, { timeoutSec: COPY_SEC })),

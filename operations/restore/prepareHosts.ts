@@ -34,7 +34,7 @@ export async function prepareHosts(
     const isChosen = (host: string): boolean => !services.silentHosts.includes(host) && (only?.includes(host) ?? true);
     const patternFor = (type: string, name: string): string => `**${type}::${qualifyName(site.recorded?.name, name)}`;
     const withSteps = new Set(listSetupSections(site.site).flatMap(({ hosts }) => hosts.filter(isChosen)));
-    const tools = (site.plan.dataBackups ?? []).filter(({ host }) => isChosen(host));
+    const tools = site.plan.services.dataBackup.filter(({ host }) => isChosen(host));
     // A pattern among the recorded ones has a new parent.
     const hasNew =
         services.targets.length > services.recorded.length || services.recorded.some((urn) => urn.startsWith("**"));

@@ -12,7 +12,7 @@ import directories from "../../programs/backup/mesos_directories.py";
 import handOver from "../../programs/backup/mesos_hand_over.py";
 import holds from "../../programs/backup/mesos_holds.py";
 import mounts from "../../programs/backup/mesos_mounts.py";
-import { dataPaths, timerPaths } from "../../site/plan/backupPaths";
+import { dataPaths, timerPaths } from "../../site/services/backup/paths";
 import { refuseOffline } from "./inspect";
 import { runOnHost, toPython } from "./library";
 

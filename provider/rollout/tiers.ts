@@ -3,7 +3,7 @@ import type { MesosClient } from "../../clients/mesos/client";
 import type { SchedulerClient } from "../../clients/schedulerHealth";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
 import { realClock } from "../../common/clock";
-import type { ServiceKind } from "../../site/serviceKind";
+import type { ServiceKind } from "../../common/serviceKind";
 import { type ServiceKindName, serviceKinds } from "../../site/serviceKinds";
 import { EmptyQuorumGate } from "../gate/emptyQuorum";
 import { Gate } from "../gate/gate";

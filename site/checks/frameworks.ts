@@ -10,7 +10,6 @@ import {
 import type { SiteConfig } from "../schema";
 import { listNeeds } from "../workloads/workload";
 import { checkName, checkRoleName } from "./names";
-import { checkRelay } from "./relays";
 import type { CheckInput, Report } from "./report";
 
 function checkPrincipalName(site: SiteConfig, principal: string, path: string, report: Report): void {
@@ -75,14 +74,10 @@ function checkAuthentication({ authentication }: SiteConfig, report: Report): vo
 }
 
 /** Checks `frameworks`, `readers` and `authentication`. */
-export function checkFrameworks(input: CheckInput, report: Report): void {
-    const { site } = input;
+export function checkFrameworks({ site }: CheckInput, report: Report): void {
     const poolUsers = Object.values(site.pools).flatMap(({ users }) => users.map(({ name }) => name));
     const createdUsers = new Set(["root", "nobody", ...poolUsers, ...listNeeds(site, "createdUsers")]);
-    for (const principal of Object.keys(site.frameworks)) {
-        checkFramework(site, principal, createdUsers, report);
-        checkRelay(input, principal, report);
-    }
+    for (const principal of Object.keys(site.frameworks)) checkFramework(site, principal, createdUsers, report);
     for (const principal of Object.keys(site.readers)) checkReader(site, principal, report);
     checkAuthentication(site, report);
 }

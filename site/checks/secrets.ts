@@ -3,7 +3,7 @@ import { formatCommand } from "../../common/commandText";
 import { suggestName } from "../../common/nearest";
 import { isHeldByTasks, siteSecrets } from "../plan/generations";
 import type { CheckInput, Report } from "./report";
-import { isDataSecret } from "../plan/dataSets";
+import { isDataSecret } from "../services/backup/dataSets";
 
 /** Checks `secrets`. */
 export function checkSecrets({ site }: CheckInput, report: Report): void {

@@ -47,7 +47,12 @@ export function addRepositories(
     };
     return {
         ...plan,
-        nameServers: plan.nameServers.map((spec) => addRepository(spec, site.discovery?.mesosDns?.package.name)),
+        services: {
+            ...plan.services,
+            nameServer: plan.services.nameServer.map((spec) =>
+                addRepository(spec, site.discovery?.mesosDns?.package.name),
+            ),
+        },
         schedulers: plan.schedulers.map((scheduler) => ({
             ...scheduler,
             members: scheduler.members.map((spec) =>

@@ -3,10 +3,10 @@ import { isIPv4 } from "node:net";
 import { expandRanges } from "../hostRanges";
 import type { Audience } from "../ports";
 import type { SiteConfig } from "../schema";
-import type { Tier } from "../serviceKind";
+import type { Tier } from "../../common/serviceKind";
 import { listNeeds } from "../workloads/workload";
 import { coveringNetworks, isDnsName } from "./addresses";
-import { FRONT_PAGE_USER } from "./placements";
+import { FRONT_PAGE_USER } from "../services/frontPage/schema";
 
 /** The tier that all hosts are in. */
 export const COMMON_TIER = "hosts";

@@ -3,7 +3,7 @@ import { BALANCER_NAME, pageCertificateName } from "../../programs/pages/setting
 import type { SiteConfig } from "../schema";
 import { BROWSER_DAYS } from "../schema/certificates";
 import { isDnsName } from "./addresses";
-import { planBalancerTls } from "./balancerTls";
+import { planBalancerTls } from "../services/discovery/balancerTls";
 import type { PlanContext } from "./context";
 import { managedFile } from "./files";
 import { type Host, resolveMembers } from "./hosts";

@@ -5,7 +5,7 @@
  * depend on the size of a pool.
  */
 import type { RunContext } from "../../common/runContext";
-import type { AutoscaleLimits } from "../schema/autoscale";
+import type { AutoscaleLimits } from "../services/autoscaler/schema";
 import type { InstancePlan, OpenStackPlan, PoolPlan, SitePlan } from "./types";
 
 export type ElasticPool = PoolPlan & { readonly autoscale: AutoscaleLimits };
@@ -81,7 +81,7 @@ export function keepMembers(plan: SitePlan, members: ReadonlySet<string>): SiteP
     const absent = findAbsentHosts(plan, members);
     if (absent.size === 0) return plan;
     const exists = ({ host }: { readonly host: string }): boolean => !absent.has(host);
-    const { openstack, monitoring, endpoints } = plan;
+    const { openstack, services, endpoints } = plan;
     const instances = plan.instances.filter(exists);
     const reserved = plan.instances.filter((instance) => instance.isAssigned && !exists(instance));
     return {
@@ -89,7 +89,7 @@ export function keepMembers(plan: SitePlan, members: ReadonlySet<string>): SiteP
         instances,
         openstack: openstack && { ...openstack, instances, reserved },
         pools: plan.pools.map((pool) => ({ ...pool, agents: pool.agents.filter(exists) })),
-        monitoring: monitoring && { ...monitoring, nodes: monitoring.nodes.filter(exists) },
+        services: { ...services, nodeExporter: services.nodeExporter.filter(exists) },
         endpoints: { ...endpoints, agents: endpoints.agents.filter(({ name }) => !absent.has(name)) },
     };
 }

@@ -3,16 +3,15 @@ import { omitUndefined } from "../../common/json";
 import type { SiteConfig } from "../schema";
 import { findSecretTraits } from "../workloads/traits";
 import { listNeeds } from "../workloads/workload";
-import { alertmanagerSecrets } from "./alertDelivery";
-import { isDataSecret } from "./dataSets";
-import { discoverySecrets } from "./discovery";
-import { loginSecrets } from "./login";
+import { alertmanagerSecrets } from "../services/monitoring/alertDelivery";
+import { isDataSecret } from "../services/backup/dataSets";
 import { mesosGivenSecrets } from "./mesosSecrets";
 import { executorKeySecret, principalSecrets } from "./principals";
 import { REHEARSAL_MARK } from "./rehearsal";
 import { schedulerSecrets } from "./schedulers";
-import { backupSecrets } from "./storeAccess";
+import { backupSecrets } from "../services/backup/storeAccess";
 import type { SecretPlan } from "./types";
+import { coreServices } from "../services/service";
 
 /** Renewing them moves or loses running tasks, so `secrets.generation` does not apply to them. */
 export const isHeldByTasks = (name: string): boolean =>
@@ -25,8 +24,7 @@ export function siteSecrets(site: SiteConfig): SecretPlan[] {
         ...alertmanagerSecrets(site),
         ...principalSecrets(site),
         ...schedulerSecrets(site),
-        ...discoverySecrets(site),
-        ...loginSecrets(site),
+        ...coreServices.list().flatMap(({ listSecrets }) => listSecrets?.(site) ?? []),
         ...listNeeds(site, "secrets"),
         ...backupSecrets(site),
         ...(site.rehearsal === undefined ? [] : [REHEARSAL_MARK]),

@@ -5,6 +5,7 @@
  */
 import type { Connection } from "../../clients/ssh/connection";
 import type { MesosTlsMode } from "../../clients/tls";
+import type { CoreKindWith } from "../../common/serviceKind";
 
 /** A file on a host. */
 export interface ManagedFile {
@@ -228,15 +229,8 @@ export interface SchedulerKinds {
 }
 
 /** The kinds of {@link AccessService} that speak HTTP, as keys. Workloads add theirs. */
-export interface AccessKinds {
-    readonly loadBalancer: true;
-    readonly monitoring: true;
-    readonly nodeExporter: true;
-    readonly autoscaler: true;
-    readonly relay: true;
-    readonly frontPage: true;
-    readonly login: true;
-}
+// oxlint-disable-next-line typescript/no-empty-object-type
+export interface AccessKinds extends Record<Exclude<CoreKindWith<"independent">, "nameServer">, true> {}
 
 /** Marathon, Metronome or one of the site's own frameworks: one server leads, the others stand by. */
 export interface SchedulerService {
@@ -262,11 +256,15 @@ export type AccessService = { readonly port: number; readonly members: readonly 
     | { readonly kind: "nameServer"; readonly domain: string }
 );
 
-/** A timer that backs up what the host leads, or its part of `backup.data`. */
-export type BackupService = { readonly members: readonly QuorumMember[] } & (
-    | { readonly kind: "backup" }
-    | { readonly kind: "dataBackup" }
-);
+type TimerKind = Exclude<CoreKindWith<"timer">, "firewall">;
+
+/** A timer, such as the one that backs up what the host leads. */
+export type TimerService = {
+    [K in TimerKind]: { readonly kind: K; readonly members: readonly QuorumMember[] };
+}[TimerKind];
+
+/** The kinds that site/services plans. The others have fields of their own in the plan. */
+export type ServiceName = CoreKindWith<"independent"> | TimerKind;
 
 /** A host's own rules for the site's ports. */
 export interface FirewallService {
@@ -282,7 +280,7 @@ export type Service =
     | AgentService
     | SchedulerService
     | AccessService
-    | BackupService
+    | TimerService
     | FirewallService;
 
 /** The rights with which a rollout runs short tasks on a changed agent. */

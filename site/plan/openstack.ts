@@ -4,7 +4,7 @@ import { omitUndefined } from "../../common/json";
 import { expandRange } from "../hostRanges";
 import type { SiteConfig } from "../schema";
 import { uuidPattern } from "../schema/openstack";
-import { type Tier, tiers } from "../serviceKind";
+import { type Tier, tiers } from "../../common/serviceKind";
 import { serviceKinds } from "../serviceKinds";
 import { hasPlaceholder } from "../unknownValues";
 import type { PlanContext } from "./context";

@@ -5,7 +5,7 @@ import { type PageAccess, pagePaths, SITE_PAGES_FILE, type SitePages } from "../
 import type { Page, Placement } from "../ports";
 import type { SiteConfig } from "../schema";
 import { serviceKinds } from "../serviceKinds";
-import { planBalancerTls } from "./balancerTls";
+import { planBalancerTls } from "../services/discovery/balancerTls";
 import { authoritiesValue, certificateFile, pageCertificate } from "./certificates";
 import { jsonFile, managedFile } from "./files";
 import { type Host, resolveHosts } from "./hosts";

@@ -1,21 +1,12 @@
 /** The hosts and ports of everything that a stack file declares. */
-import { type Audience, type Page, type Placement, type Port, readOnly } from "../ports";
+import { type Page, type Placement, placeOn, type Port, readOnly } from "../ports";
 import type { PoolConfig, SiteConfig } from "../schema";
 import { listNeeds } from "../workloads/workload";
-import { planBalancerTls } from "./balancerTls";
 import { rootMode } from "./zookeeperRoot";
+import { coreServices } from "../services/service";
+import type { ServiceName } from "./types";
 
 const withTls = (protection: string, isRequired: boolean): string => (isRequired ? `${protection}; TLS` : protection);
-
-/** @returns none if the stack file has no such list of hosts */
-function placeOn(
-    role: Placement["role"],
-    section: readonly string[],
-    [field, list]: readonly [string, readonly string[] | undefined],
-    ports: readonly Port[],
-): Placement[] {
-    return list === undefined ? [] : [{ role, section, hosts: { field, list }, ports }];
-}
 
 function placeZooKeeper(site: SiteConfig): Placement[] {
     const { members = {}, clientPort, peerPort, electionPort, adminPort, tls } = site.zookeeper;
@@ -107,53 +98,6 @@ function placeMetronome({ metronome }: SiteConfig): Placement[] {
     );
 }
 
-function placeDiscovery(site: SiteConfig): Placement[] {
-    const { loadBalancer, discovery } = site;
-    const served = (field: string, value: Port["value"], audience: Audience): Port => ({
-        field,
-        value,
-        audience,
-        protection: "up to each app",
-    });
-    return [
-        ...placeOn(
-            "loadBalancer",
-            ["loadBalancer"],
-            ["hosts", loadBalancer?.hosts],
-            [
-                served("httpPort", loadBalancer?.httpPort, "public"),
-                served("tls.port", planBalancerTls(site)?.port, "public"),
-                served("healthPort", loadBalancer?.healthPort, "web"),
-                // They carry any protocol, such as that of a database.
-                ...(loadBalancer?.servicePorts ?? []).map((range) => served("servicePorts", range, "everybody")),
-            ],
-        ),
-        ...placeOn(
-            "nameServer",
-            ["discovery"],
-            ["hosts", discovery?.hosts],
-            [{ field: "port", value: discovery?.port, hasUdp: true, audience: "everybody", protection: readOnly }],
-        ),
-    ];
-}
-
-const placeMonitors = ({ monitoring }: SiteConfig): Placement[] =>
-    placeOn(
-        "monitoring",
-        ["monitoring"],
-        ["hosts", monitoring?.hosts],
-        [
-            { field: "port", value: monitoring?.port, audience: "people", protection: readOnly },
-            {
-                field: "exporterPort",
-                value: monitoring?.exporterPort,
-                audience: "loopback",
-                title: "exporter",
-                protection: readOnly,
-            },
-        ],
-    );
-
 /** The node exporter has no placement: it runs on every host that has a service, if the site is monitored. */
 export const nodeExporterPort = ({ monitoring }: SiteConfig): Port => ({
     field: "nodeExporterPort",
@@ -162,50 +106,6 @@ export const nodeExporterPort = ({ monitoring }: SiteConfig): Port => ({
     protection: readOnly,
 });
 
-function placeAutoscaler({ autoscaler }: SiteConfig): Placement[] {
-    if (autoscaler === undefined) return [];
-    const port: Port = {
-        field: "port",
-        value: autoscaler.port,
-        audience: "everybody",
-        protection: readOnly,
-        page: { title: "autoscaler", name: "autoscaler", user: autoscaler.user },
-    };
-    return [
-        { role: "autoscaler", section: ["autoscaler"], hosts: { field: "host", name: autoscaler.host }, ports: [port] },
-    ];
-}
-
-export const FRONT_PAGE_USER = "mesos-front-page";
-
-const placeFrontPages = ({ frontPage }: SiteConfig): Placement[] =>
-    placeOn(
-        "frontPage",
-        ["frontPage"],
-        ["hosts", frontPage?.hosts],
-        [
-            {
-                field: "port",
-                value: frontPage?.port,
-                audience: "frontPage",
-                protection: `${readOnly}; others can read only its health`,
-                page: { title: "front page", name: "front", user: FRONT_PAGE_USER, isFront: true },
-            },
-        ],
-    );
-
-const placeLogins = ({ pages, loadBalancer }: SiteConfig): Placement[] =>
-    pages?.login === undefined || loadBalancer === undefined
-        ? []
-        : [
-              {
-                  role: "login",
-                  section: ["pages", "login"],
-                  hosts: { section: ["loadBalancer"], field: "hosts", list: loadBalancer.hosts },
-                  ports: [{ field: "port", value: pages.login.port, audience: "monitors", protection: readOnly }],
-              },
-          ];
-
 /** Where people log in, browsers reach a page only through the load balancers. */
 function closeToWebClients(placement: Placement): Placement {
     const isClosed = ({ page, audience }: Port): boolean =>
@@ -213,30 +113,6 @@ function closeToWebClients(placement: Placement): Placement {
     const ports = placement.ports.map((port): Port => (isClosed(port) ? { ...port, audience: "everybody" } : port));
     return { ...placement, ports };
 }
-
-const placeRelays = ({ frameworks }: SiteConfig): Placement[] =>
-    Object.entries(frameworks).flatMap(([principal, { relay }]) =>
-        placeOn(
-            "relay",
-            ["frameworks", principal, "relay"],
-            ["hosts", relay?.hosts],
-            [
-                {
-                    field: "port",
-                    value: relay?.port,
-                    audience: "monitors",
-                    protection: "other hosts can only read its health",
-                },
-                ...(relay?.schedulerPorts ?? []).map((value): Port => ({
-                    field: "schedulerPorts",
-                    value,
-                    audience: "hosts",
-                    title: `scheduler of ${principal}`,
-                    protection: "up to the framework",
-                })),
-            ],
-        ),
-    );
 
 function placePool({ masters, authentication }: SiteConfig, name: string, pool: PoolConfig): Placement[] {
     const login = authentication.http === false ? "no login" : "passwords";
@@ -260,20 +136,22 @@ function placePool({ masters, authentication }: SiteConfig, name: string, pool: 
     );
 }
 
+/** Their ports precede those of the workloads in the hosts' files. Another order would rewrite those files. */
+const PLACED_EARLY: readonly ServiceName[] = ["autoscaler", "loadBalancer", "nameServer", "monitoring"];
+
 /** Of two settings that claim the same host or port, the checks report the later one. */
 export function listPlacements(site: SiteConfig): Placement[] {
+    const registered = coreServices.list().flatMap(({ place }) => place?.(site) ?? []);
+    const [autoscaler = [], ...early] = PLACED_EARLY.map((kind) => registered.filter(({ role }) => role === kind));
     const placements = [
         ...placeZooKeeper(site),
-        ...placeAutoscaler(site),
+        ...autoscaler,
         ...placeMasters(site),
         ...placeMarathon(site),
         ...placeMetronome(site),
-        ...placeDiscovery(site),
-        ...placeMonitors(site),
+        ...early.flat(),
         ...listNeeds(site, "placements"),
-        ...placeRelays(site),
-        ...placeFrontPages(site),
-        ...placeLogins(site),
+        ...registered.filter(({ role }) => PLACED_EARLY.every((kind) => kind !== role)),
         ...Object.entries(site.pools).flatMap(([name, pool]) => placePool(site, name, pool)),
     ];
     return site.pages?.login === undefined ? placements : placements.map(closeToWebClients);

@@ -9,7 +9,7 @@
  */
 import { isIPv4 } from "node:net";
 import type { SiteConfig } from "../schema";
-import { type Tier, tiers } from "../serviceKind";
+import { type Tier, tiers } from "../../common/serviceKind";
 import { serviceKinds } from "../serviceKinds";
 import { hasPlaceholder } from "../unknownValues";
 import { coveringNetworks, isWithin, mergeNetworks, parseCidr } from "./addresses";

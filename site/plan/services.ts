@@ -1,43 +1,35 @@
+import { kindsAfterWorkloads, kindsBeforeWorkloads } from "../../common/serviceKind";
 import { listParts } from "../workloads/workload";
 import type { HostSpec, NamedAgent, SitePlan } from "./types";
 
 /** The parts of a plan that run on hosts. */
 export type ServicesPlan = Pick<
     SitePlan,
-    | ("cluster" | "zookeeper" | "masters" | "pools" | "schedulers" | "loadBalancers" | "nameServers" | "frontPages")
-    | (
-          | "workloads"
-          | "backups"
-          | "dataBackups"
-          | "storeAccess"
-          | "endpoints"
-          | "monitoring"
-          | "autoscaler"
-          | "firewalls"
-          | "relays"
-      )
-    | ("pages" | "logins")
+    | "cluster"
+    | "zookeeper"
+    | "masters"
+    | "pools"
+    | "schedulers"
+    | "workloads"
+    | "services"
+    | "firewalls"
+    | "pages"
+    | "endpoints"
 >;
 
 /** Every service of a site, in the order in which they are created. */
 export function listServices(plan: ServicesPlan): HostSpec[] {
+    const registered: Readonly<Record<string, readonly HostSpec[]>> = plan.services;
+    const ofKinds = (kinds: object): HostSpec[] => Object.keys(kinds).flatMap((kind) => registered[kind] ?? []);
     return [
         ...plan.zookeeper.members,
         ...plan.masters.members,
         ...plan.pools.flatMap(({ agents }) => agents),
         ...(plan.firewalls ?? []),
         ...plan.schedulers.flatMap(({ members }) => members),
-        ...plan.loadBalancers,
-        ...plan.nameServers,
+        ...ofKinds(kindsBeforeWorkloads),
         ...listParts(plan, "services"),
-        ...(plan.relays ?? []),
-        ...(plan.autoscaler === undefined ? [] : [plan.autoscaler]),
-        ...(plan.frontPages ?? []),
-        ...(plan.logins ?? []),
-        ...plan.backups,
-        ...(plan.dataBackups ?? []),
-        ...(plan.monitoring?.nodes ?? []),
-        ...(plan.monitoring?.monitors ?? []),
+        ...ofKinds(kindsAfterWorkloads),
     ];
 }
 

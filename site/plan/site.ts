@@ -4,33 +4,27 @@ import type { SiteConfig } from "../schema";
 import { planPrerequisites } from "../workloads/prerequisites";
 import { listSchedulerPlans, workloads } from "../workloads/workload";
 import { planAgents } from "./agents";
-import { planAutoscaler } from "./autoscaler";
-import { planBackups } from "./backup";
 import { planCertificates } from "./certificates";
 import type { PlanContext, SiteFiles } from "./context";
-import { planLoadBalancers, planNameServers } from "./discovery";
+import {} from "../services/discovery/plan";
 import { planFirewalls } from "./firewall";
-import { planFrontPages } from "./frontPage";
 import { siteSecrets } from "./generations";
 import { withPorts } from "./hostPorts";
 import type { Host } from "./hosts";
-import { planLogins } from "./login";
 import { masterEndpoints, masterMembers, planMasters, quorumSize } from "./masters";
 import { mesosClientTls } from "./mesosTls";
-import { planMonitoring } from "./monitoring";
 import { planOpenStack } from "./openstack";
 import { planPages, withPages } from "./pages";
 import { loginPrincipal, principalSecret } from "./principals";
 import { stripComments } from "./publicKeys";
-import { planRelays } from "./relays";
 import { planSchedulers } from "./schedulers";
 import { listServices, type ServicesPlan } from "./services";
 import { requireMounts } from "./startDropIns";
-import { planStoreAccess } from "./storeAccess";
-import type { Endpoint, PoolPlan, SitePlan, WorkloadsPlan } from "./types";
+import { planStoreAccess } from "../services/backup/storeAccess";
+import type { Endpoint, HostSpec, PoolPlan, ServiceName, SitePlan, WorkloadsPlan } from "./types";
 import { mastersStateOwner, planZooKeeper, zookeeperMembers, zookeeperServers } from "./zookeeper";
 import { planZooKeeperRoot } from "./zookeeperRoot";
-import { planDataBackups } from "./dataBackups";
+import { coreServices } from "../services/service";
 
 function planPools(context: PlanContext): PoolPlan[] {
     const { site } = context;
@@ -74,14 +68,18 @@ function agentEndpoints({ site, hosts }: PlanContext, pools: readonly PoolPlan[]
     );
 }
 
-/** Everything that runs on hosts, except what monitors it. */
+/** Everything that runs on hosts, except their firewalls. */
 function planServices(context: PlanContext): ServicesPlan {
     const { site, servers, masters } = context;
     const schedulers = planSchedulers(context);
     const pools = planPools(context);
     const ofWorkloads = Object.assign({}, ...workloads.list().map(({ plan }) => plan(context, pools))) as WorkloadsPlan;
     const frameworks = listSchedulerPlans({ schedulers, workloads: ofWorkloads });
-    return {
+    const services = Object.fromEntries(coreServices.list().map(({ kind }) => [kind, [] as HostSpec[]])) as Record<
+        ServiceName,
+        HostSpec[]
+    >;
+    const plan: ServicesPlan = {
         cluster: site.cluster,
         zookeeper: {
             members: planZooKeeper(context),
@@ -96,20 +94,14 @@ function planServices(context: PlanContext): ServicesPlan {
             endpoints: masters,
         },
         schedulers,
-        loadBalancers: planLoadBalancers(context, schedulers),
-        nameServers: planNameServers(context, schedulers),
         workloads: ofWorkloads,
-        relays: planRelays(context),
-        frontPages: planFrontPages(context, { schedulers, workloads: ofWorkloads }),
+        services,
         pages: planPages(site, context.hosts),
-        logins: planLogins(context),
-        backups: planBackups(context, frameworks),
-        dataBackups: planDataBackups(context, pools),
-        storeAccess: planStoreAccess(site),
         pools,
-        autoscaler: planAutoscaler(context),
         endpoints: { zookeeper: zookeeperEndpoints(context), masters, agents: agentEndpoints(context, pools) },
     };
+    for (const service of coreServices.list()) services[service.kind] = service.plan(context, plan);
+    return plan;
 }
 
 /**
@@ -127,12 +119,11 @@ export function makePlan(
     const masters = masterEndpoints(site, masterMembers(site, hosts));
     const context = { site, hosts: withPages(site, withPorts(site, hosts)), servers, masters, siteFiles };
     const services = planServices(context);
-    const monitoring = planMonitoring(context, services);
-    const specs = listServices({ ...services, monitoring });
+    const specs = listServices(services);
     const openstack = planOpenStack(context, specs);
     return {
         ...services,
-        monitoring,
+        storeAccess: planStoreAccess(site),
         firewalls: planFirewalls(context, specs),
         authorizedKeys: site.ssh.authorizedKeys && stripComments(site.ssh.authorizedKeys),
         revokedKeys: site.ssh.revokedKeys && stripComments(site.ssh.revokedKeys),

@@ -9,8 +9,8 @@ import type { MesosTls } from "../../clients/tls";
 import type { RootMode } from "../../clients/zookeeper/root";
 import type { Issue } from "../../common/issue";
 import type { UserUrls } from "../../programs/pages/settings";
-import type { AutoscaleLimits } from "../schema/autoscale";
-import type { Endpoint, HostSpec, SchedulerService } from "./hostSpec";
+import type { AutoscaleLimits } from "../services/autoscaler/schema";
+import type { Endpoint, HostSpec, SchedulerService, ServiceName } from "./hostSpec";
 
 export type * from "./hostSpec";
 
@@ -304,29 +304,16 @@ export interface SitePlan {
     };
     /** Marathon and Metronome, if the site runs them. */
     readonly schedulers: readonly SchedulerPlan[];
-    readonly loadBalancers: readonly HostSpec[];
-    readonly nameServers: readonly HostSpec[];
+    /** What site/services has planned; empty for a service that the site does not run. */
+    readonly services: Readonly<Record<ServiceName, readonly HostSpec[]>>;
     readonly workloads: WorkloadsPlan;
-    /** @default - no framework has a `relay` */
-    readonly relays?: readonly HostSpec[];
-    /** @default - the site has no `frontPage` */
-    readonly frontPages?: readonly HostSpec[];
     /** @default - the stack file has no `pages`, so they speak only HTTP */
     readonly pages?: PagesPlan;
-    /** @default - the site has no `pages.login` */
-    readonly logins?: readonly HostSpec[];
     /** Rules that guard Metronome. @default - none */
     readonly firewalls?: readonly HostSpec[];
-    readonly backups: readonly HostSpec[];
-    /** @default - no host has data to save */
-    readonly dataBackups?: readonly HostSpec[];
     /** @default - no host gets a confined key for an SSH store */
     readonly storeAccess?: StoreAccessPlan;
-    /** Prometheus on the monitoring hosts, and the node exporter on every host. @default - no monitoring */
-    readonly monitoring?: { readonly monitors: readonly HostSpec[]; readonly nodes: readonly HostSpec[] };
     readonly pools: readonly PoolPlan[];
-    /** @default - no pool is elastic */
-    readonly autoscaler?: HostSpec;
     readonly secrets: readonly SecretPlan[];
     /** @default - no server uses the site's own authority */
     readonly certificates?: CertificatesPlan;

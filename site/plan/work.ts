@@ -20,10 +20,10 @@ import {
     type ProgramWork,
 } from "../programWork";
 import type { SiteConfig } from "../schema";
-import type { DataConfig } from "../schema/backup";
+import type { DataConfig } from "../services/backup/schema";
 import { checkWorkloadTasks } from "../workloads/taskFit";
 import { listNeeds, workloads } from "../workloads/workload";
-import { type BalancerAccess, findAddressPeers, planBalancerAccess } from "./balancerAccess";
+import { type BalancerAccess, findAddressPeers, planBalancerAccess } from "../services/discovery/balancerAccess";
 import { agentCapacities } from "./capacities";
 import { DockerUsers } from "./dockerUsers";
 import { type ImageUser, listPulledImages, type PulledImage } from "./images";

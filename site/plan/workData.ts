@@ -6,7 +6,7 @@ import { findDeployedDefinition } from "../deployed/state";
 import type { SiteConfig } from "../schema";
 import type { WorkloadData } from "../workloads/needs";
 import { workloads } from "../workloads/workload";
-import { listDataSets } from "./dataSets";
+import { listDataSets } from "../services/backup/dataSets";
 import { listServices } from "./services";
 import type { HostSpec, SitePlan } from "./types";
 

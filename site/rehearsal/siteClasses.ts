@@ -2,6 +2,7 @@
  * The class of every field of the stack file in a rehearsal. A copy has the original's name and secrets, and often its subnet. Keep a
  * field only if the copy cannot use it to answer, write or report in the original's place. Reading, such as a download, is harmless.
  */
+import { coreServices } from "../services/service";
 import { workloads } from "../workloads/workload";
 import { dropped, each, type FieldClass, type FieldClasses, keep, refused, settingsWithout } from "./fieldClass";
 
@@ -109,36 +110,6 @@ const marathon = keep(
     { ...scheduler, groups: each(keep("enforceRole dependencies")) },
 );
 
-const loadBalancer = keep(
-    `hosts group httpPort servicePorts healthPort connectTimeoutSec idleTimeoutSec drainSec maxConnections pollSec
-    healthTimeoutSec`,
-    {
-        // With either, the copy's keepalived would take part in the original's election.
-        sharedAddress: dropped(),
-        routerId: dropped(),
-        tls: keep("port names", { certificates: each(keep("certificate keySecret")) }),
-    },
-);
-
-/** The copy reads the original's store. Its plan has no timers, and its hosts and commands refuse to save. */
-const backup = keep("recipients to keep programs exclude maxAgeHours", {
-    s3: keep("endpoint region"),
-    timer: keep("at to access hostKeys healthTimeoutSec"),
-    data: each(
-        keep("app path volume workload hosts pool before user beforeTimeoutSec exclude at keep keepMonthly login"),
-    ),
-});
-
-const monitoring = keep("hosts port exporterPort nodeExporterPort everySec keepDays maxDiskPercent healthTimeoutSec", {
-    alertmanagers: dropped([]),
-    alertmanagerAccess: dropped(),
-    heartbeat: dropped(),
-    rules: each(keep("expr summary severity forSec labels page runbook")),
-    alerts: keep(
-        "forSec diskFreePercent memoryFreePercent clockOffsetMs usedPercent failedTasks certificateDays backupAgeHours",
-    ),
-});
-
 /** Of `apps`, only the named ones start: see `rehearseWork`. */
 export const siteClasses = (): FieldClass =>
     keep("cluster taskUsers apps weights", {
@@ -160,17 +131,12 @@ export const siteClasses = (): FieldClass =>
         zookeeper,
         masters,
         pools: each(pool),
-        autoscaler: dropped(),
         frameworks: each(
             keep("roles users reserve viewTasks", { relay: keep("hosts users port schedulerPorts healthTimeoutSec") }),
         ),
         readers: each(keep("agents sandboxes")),
         marathon,
         metronome: keep(SCHEDULER, { ...scheduler, access: keep("restricted networks users") }),
-        loadBalancer,
-        discovery: keep("hosts domain port ttlSec pollSec healthTimeoutSec", {
-            mesosDns: keep("program settings", { package: systemPackage }),
-        }),
         workloads: keep("", Object.fromEntries(workloads.list().flatMap(({ rehearsal }) => Object.entries(rehearsal)))),
         jobs: dropped([]),
         quotas: each(keep("force", { limits: keep(AMOUNTS), guarantees: keep(AMOUNTS) })),
@@ -181,10 +147,8 @@ export const siteClasses = (): FieldClass =>
             }),
         ),
         maintenance: dropped({}),
-        backup,
         rehearsal: keep("apps"),
-        monitoring,
-        frontPage: keep("hosts from port names everySec healthTimeoutSec"),
         // The domain and the issuer's client lead to the original.
         pages: keep("", { tls: keep("mode"), domain: dropped(), login: dropped() }),
+        ...Object.fromEntries(coreServices.list().flatMap(({ rehearsal = {} }) => Object.entries(rehearsal))),
     });

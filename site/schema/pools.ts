@@ -1,6 +1,6 @@
 /** `pools`: groups of Mesos agents with the same settings. */
 import * as z from "zod";
-import { autoscaleSchema } from "./autoscale";
+import { autoscaleSchema } from "../services/autoscaler/schema";
 import { distributionSchema } from "./distribution";
 import { setupSteps } from "./setup";
 import {

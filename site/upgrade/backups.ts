@@ -3,9 +3,9 @@ import { storeKindOf } from "../../clients/backups/location";
 import { asObject, type JsonObject } from "../../common/json";
 import { abbreviateList } from "../../common/wording";
 import { localName } from "../deployed/place";
-import { DATA_SETTINGS, timerPaths } from "../plan/backupPaths";
-import { isDataSecret, listDataSets } from "../plan/dataSets";
-import { listDataOnlyHosts, listTimerHosts } from "../plan/storeAccess";
+import { DATA_SETTINGS, timerPaths } from "../services/backup/paths";
+import { isDataSecret, listDataSets } from "../services/backup/dataSets";
+import { listDataOnlyHosts, listTimerHosts } from "../services/backup/storeAccess";
 import type { ChangedDefault, Finder, Upgrade } from "./changedDefault";
 import { listDeployedServices, readDeployedFile } from "./deployed";
 

@@ -1,10 +1,10 @@
 /** Settings of the site's servers. Most take effect with a restart in turn, which ends no task. */
 import type { JsonObject } from "../../common/json";
 import { isFileWork, isProgramWork } from "../deployed/record";
-import { followerPaths } from "../plan/discovery";
+import { followerPaths } from "../services/discovery/plan";
 import { launcherPath } from "../plan/launchers";
 import { DEFAULT_CRASH_LOOP_SEC, listsTaskKilling, MARATHON_TIMES } from "../plan/marathonDefaults";
-import { findMesosDnsSetting, mesosDnsConfigPath, ZK_DETECTION } from "../plan/mesosDns";
+import { findMesosDnsSetting, mesosDnsConfigPath, ZK_DETECTION } from "../services/discovery/mesosDns";
 import { masterPaths } from "../plan/paths";
 import { schedulerPaths } from "../plan/schedulers";
 import { masterDefaults } from "../schema/masters";

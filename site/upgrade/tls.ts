@@ -5,8 +5,8 @@ import { mesosLadder, type TlsLadder, zookeeperLadder } from "../change/tlsChang
 import { hostUses } from "../checks/hostUses";
 import { isWork, recordedDefinition, recordedId } from "../deployed/state";
 import { formatPath } from "../fieldPath";
-import { SITE_CERTIFICATE } from "../plan/balancerTls";
-import { certificatePath } from "../plan/discovery";
+import { SITE_CERTIFICATE } from "../services/discovery/balancerTls";
+import { certificatePath } from "../services/discovery/plan";
 import { listPlacedPages, type PlacedPage } from "../plan/placements";
 import { listNeeds } from "../workloads/workload";
 import type { ChangedDefault, Finder, Upgrade } from "./changedDefault";

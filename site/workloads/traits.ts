@@ -1,6 +1,6 @@
 /** What holds for a workload on every site. The plugin needs it too, and must not load schemas, planners and templates. */
 import { Registry } from "../../common/registry";
-import type { ServiceKind } from "../serviceKind";
+import type { ServiceKind } from "../../common/serviceKind";
 
 export interface SecretTraits {
     readonly name: RegExp;

@@ -6,7 +6,7 @@ import { Registry } from "../../common/registry";
 import type { DeclaredWork, DefinitionReport } from "../checks/definitions/work";
 import type { Check } from "../checks/report";
 import type { Choices } from "../deployed/choices";
-import type { Alert } from "../plan/alerts";
+import type { Alert } from "../services/monitoring/alerts";
 import type { PlanContext } from "../plan/context";
 import type { Endpoint, HostSpec, PoolPlan, SchedulerPlan, SitePlan, WorkloadsPlan } from "../plan/types";
 import type { HostPort } from "../ports";

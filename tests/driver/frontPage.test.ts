@@ -10,7 +10,7 @@ afterAll(() => cluster.remove());
 
 test("the front page reads the roles, but not the master's flags", async () => {
     const plan = planOf(changed({ frontPage: { hosts: ["bm1"], from: ["10.1.0.0/16"] } }));
-    const settings = JSON.parse(textOf(plan.frontPages ?? [], "/etc/pulumi-mesos/front-page.json")) as FrontPageFile;
+    const settings = JSON.parse(textOf(plan.services.frontPage, "/etc/pulumi-mesos/front-page.json")) as FrontPageFile;
     const credential = { principal: settings.mesos.credential?.principal ?? "", secret: "a-secret" };
     const { port } = await cluster.startMaster({
         MESOS_AUTHENTICATE_HTTP_READONLY: "true",

@@ -20,7 +20,7 @@ const result = planSite({
     },
 });
 if ("issues" in result) throw new Error(formatIssues(result.issues));
-const { schedulers, loadBalancers, nameServers, backups, monitoring } = result.plan;
+const { schedulers, services } = result.plan;
 const withPackage = planSite({
     ...(lab.config as object),
     discovery: { hosts: ["bm3"], mesosDns: { package: { version: "0.9.3" } } },
@@ -30,12 +30,12 @@ if ("issues" in withPackage) throw new Error(formatIssues(withPackage.issues));
 test.each<[string, readonly HostSpec[] | undefined]>([
     ["Marathon", schedulers.find(({ kind }) => kind === "marathon")?.members],
     ["Metronome", schedulers.find(({ kind }) => kind === "metronome")?.members],
-    ["the load balancer", loadBalancers],
-    ["the name server", nameServers],
-    ["the name server by Mesos-DNS", withPackage.plan.nameServers],
-    ["the backups", backups],
-    ["the node exporter", monitoring?.nodes],
-    ["Prometheus", monitoring?.monitors],
+    ["the load balancer", services.loadBalancer],
+    ["the name server", services.nameServer],
+    ["the name server by Mesos-DNS", withPackage.plan.services.nameServer],
+    ["the backups", services.backup],
+    ["the node exporter", services.nodeExporter],
+    ["Prometheus", services.monitoring],
 ])("the first host of %s", (_what, [first] = []) => {
     if (first === undefined) throw new Error("there is none");
     expect(page(first)).toMatchSnapshot();

@@ -15,7 +15,7 @@ import { Connections } from "../../provider/resources/connections";
 import { marathonDefinitionType } from "../../provider/resources/marathonDefinition";
 import { type CheckResult, type Context, InitError } from "../../provider/resources/resource";
 import type { Properties } from "../../provider/wire";
-import { findAddressPeers } from "../../site/plan/balancerAccess";
+import { findAddressPeers } from "../../site/services/discovery/balancerAccess";
 import type { SiteConfig } from "../../site/schema";
 import { FakeMarathon } from "../fakes/marathon";
 import { program, spawnHaproxy } from "../processes/programs/discovery/realHaproxy";

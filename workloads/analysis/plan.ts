@@ -3,7 +3,7 @@ import type { Definition } from "../../definitions/files";
 import { NO_PORT, portLabel } from "../../definitions/balancer/labels";
 import { type JsonObject, omitUndefined } from "../../common/json";
 import { agentShapes } from "../../site/plan/agents";
-import { planBalancerTls } from "../../site/plan/balancerTls";
+import { planBalancerTls } from "../../site/services/discovery/balancerTls";
 import type { PlanContext } from "../../site/plan/context";
 import { jsonFile, managedDirectory, managedFile } from "../../site/plan/files";
 import { expandNames, resolveHosts } from "../../site/plan/hosts";

@@ -1,6 +1,6 @@
 /** Alerts for builds that nobody has started by hand, and for negative verdicts on their runs. */
 import { matchAny } from "../../common/formats/prometheus";
-import type { Alert } from "../../site/plan/alerts";
+import type { Alert } from "../../site/services/monitoring/alerts";
 import type { WorkloadsPlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { buildName } from "./plan/definitions";

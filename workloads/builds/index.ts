@@ -1,5 +1,5 @@
 /** Release builds: aliBuild as tasks, a store for their packages, checks of pull requests, and the delivery of releases. */
-import type { Alert } from "../../site/plan/alerts";
+import type { Alert } from "../../site/services/monitoring/alerts";
 import type { WorkloadsPlan } from "../../site/plan/types";
 import { type Page, type Placement, type Port, readOnly } from "../../site/ports";
 import type { SiteConfig } from "../../site/schema";

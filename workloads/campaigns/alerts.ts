@@ -1,5 +1,5 @@
 /** Alerts for a campaign that has failed, or cannot go on. */
-import type { Alert } from "../../site/plan/alerts";
+import type { Alert } from "../../site/services/monitoring/alerts";
 import type { CampaignPlan } from "./types";
 
 export function listCampaignAlerts({ name, kind, url }: CampaignPlan): Alert[] {

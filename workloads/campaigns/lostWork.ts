@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { asObject } from "../../common/json";
 import { contentDigest } from "../../common/programMark";
-import type { ServiceFiles, ServiceWork } from "../../site/serviceKind";
+import type { ServiceFiles, ServiceWork } from "../../common/serviceKind";
 import { campaignPaths } from "./paths";
 import { handOverUnit } from "./program/handedOver";
 import { identifyRun, sortByName } from "./program/identity";

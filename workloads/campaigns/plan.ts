@@ -3,7 +3,7 @@ import { basename, isAbsolute } from "node:path/posix";
 import { formatPath } from "../../site/fieldPath";
 import { expandRanges } from "../../site/hostRanges";
 import type { PlanContext } from "../../site/plan/context";
-import { DATA_GUARD } from "../../site/plan/dataBackups";
+import { DATA_GUARD } from "../../site/services/backup/dataPlan";
 import { enabledUnit, jsonFile, managedDirectory, managedFile, unitPath } from "../../site/plan/files";
 import { resolveHosts, resolveMembers } from "../../site/plan/hosts";
 import { makeHostSpec } from "../../site/plan/makeHostSpec";

@@ -6,7 +6,7 @@ import type { PoolCloud, Refusal } from "../../../provider/functions/poolCloud";
 import type { HostSpec, SitePlan } from "../../../site";
 import type { Room } from "../../../site/deployed/roomForApps";
 import { type ElasticPool, listElasticPools, listPoolHosts } from "../../../site/plan/elastic";
-import type { AutoscaleLimits } from "../../../site/schema/autoscale";
+import type { AutoscaleLimits } from "../../../site/services/autoscaler/schema";
 
 export interface PoolStatus extends AutoscaleLimits {
     readonly name: string;
@@ -94,8 +94,9 @@ export async function readAutoscalerStatus(
     readMembers: () => Promise<ReadonlySet<string>>,
 ): Promise<AutoscalerStatus | undefined> {
     const pools = listElasticPools(plan);
-    if (plan.autoscaler === undefined || pools.length === 0) return undefined;
-    const status = await fetchStatus<AutoscalerStatus>(plan.autoscaler).catch((error: unknown) => ({
+    const [autoscaler] = plan.services.autoscaler;
+    if (autoscaler === undefined || pools.length === 0) return undefined;
+    const status = await fetchStatus<AutoscalerStatus>(autoscaler).catch((error: unknown) => ({
         pools: [],
         waiting: [],
         troubles: [`does not answer, so pools keep their size: ${firstLine(error)}`],

@@ -82,12 +82,12 @@ async function queryCoreHours(server: HttpGroup, { lengthSec, endSec }: Period):
 }
 
 /** Uses the Prometheus with the fewest gaps. */
-export async function readCoreHours({ monitoring }: SitePlan, period: Period): Promise<CoreHoursReport> {
-    if (monitoring === undefined)
+export async function readCoreHours({ services }: SitePlan, period: Period): Promise<CoreHoursReport> {
+    if (services.monitoring.length === 0)
         throw new UserError(
             "core-hours come from Prometheus, and this site has none\n  fix: declare `monitoring`; see docs/monitoring.md",
         );
-    const servers = monitoring.monitors.flatMap((spec) => {
+    const servers = services.monitoring.flatMap((spec) => {
         const { host, connection, service } = spec;
         if (!("port" in service)) return [];
         const endpoint = { urls: [`http://${connection.address}:${service.port}`], route: routeToMembers([spec]) };

@@ -47,7 +47,7 @@ const plainPages = (members: readonly HostSpec[] = []): ServicePage[] =>
 
 export function listPages(plan: SitePlan, site: SiteConfig): ServicePage[] {
     const pages = [
-        ...plainPages(plan.frontPages),
+        ...plainPages(plan.services.frontPage),
         ...masterPages(plan),
         ...plan.schedulers.flatMap(({ kind, members, urls }) =>
             memberPages(members, urls, kind === "metronome" ? METRONOME_PAGE : undefined),
@@ -56,7 +56,7 @@ export function listPages(plan: SitePlan, site: SiteConfig): ServicePage[] {
         ...listParts(plan, "frameworks").flatMap(({ members, urls }) => memberPages(members, urls)),
         ...listParts(plan, "pages"),
         // Only the root works in all builds: Debian's has its pages below /classic.
-        ...plainPages(plan.monitoring?.monitors),
+        ...plainPages(plan.services.monitoring),
     ];
     return pages.map(({ title, url }) => ({ title, url: toUserUrl(url, plan.pages?.userUrls) }));
 }

@@ -147,7 +147,7 @@ export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
         expiries: [...expiries.flat(), ...authorityExpiries(authorities, nowMs)],
         // Only a timer promises that a backup exists.
         backups: backups.filter(
-            ({ at }) => at !== undefined || plan.backups.length > 0 || plan.dataBackups !== undefined,
+            ({ at }) => at !== undefined || plan.services.backup.length > 0 || plan.services.dataBackup.length > 0,
         ),
         maxBackupHours,
         pages,

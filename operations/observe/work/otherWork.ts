@@ -98,7 +98,7 @@ async function readQuotas(servers: SiteServers): Promise<WorkItem[]> {
 
 /** Also those that do not fire. */
 async function readAlerts(servers: SiteServers): Promise<WorkItem[]> {
-    const monitors = servers.access.plan.monitoring?.monitors ?? [];
+    const monitors = servers.access.plan.services.monitoring;
     const answers = await Promise.all(
         monitors.flatMap(({ host, connection, service }) =>
             "port" in service

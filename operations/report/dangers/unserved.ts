@@ -3,7 +3,7 @@ import { type BalancedPort, portLabel, readBalancerLabels } from "../../../defin
 import { type LabelledApp, readLabelledApp } from "../../../definitions/balancer/ports";
 import { asObject, asString, UNKNOWN } from "../../../common/json";
 import type { BalancerSettings } from "../../../programs/discovery/settings";
-import { followerPaths } from "../../../site/plan/discovery";
+import { followerPaths } from "../../../site/services/discovery/plan";
 import { secretText } from "../../../stack/preview/events";
 import type { Step } from "../../../stack/preview/steps";
 import { hostConfigType, knownInputs } from "../hostChanges";

@@ -2,7 +2,7 @@
 import { UsageError, UserError } from "../../../common/errors";
 import { groupBy } from "../../../common/groupBy";
 import { compareNames } from "../../../common/wording";
-import { type DataSet, listDataSets } from "../../../site/plan/dataSets";
+import { type DataSet, listDataSets } from "../../../site/services/backup/dataSets";
 import type { RescueSite } from "../site";
 import { dateOf, findMisdated } from "./dates";
 import type { Snapshot } from "./hostData";

@@ -1,7 +1,7 @@
 /** Runs mesos_data.py on the hosts of `backup.data`. The data itself travels between them and the store, never through this machine. */
 import { UserError } from "../../../common/errors";
-import { dataPaths } from "../../../site/plan/backupPaths";
-import type { DataSet } from "../../../site/plan/dataSets";
+import { dataPaths } from "../../../site/services/backup/paths";
+import type { DataSet } from "../../../site/services/backup/dataSets";
 import type { HostSpec, SitePlan } from "../../../site/plan/types";
 import { readFiles, runOnEach, runPython } from "../hosts";
 
@@ -67,11 +67,11 @@ export class HostData {
 
     /** @param silent names of hosts that are not asked */
     public constructor(
-        { dataBackups = [] }: SitePlan,
+        { services }: SitePlan,
         public readonly set: DataSet,
         silent: readonly string[] = [],
     ) {
-        const usable = dataBackups.filter(
+        const usable = services.dataBackup.filter(
             ({ host, offline }) => set.hosts.includes(host) && !silent.includes(host) && !offline,
         );
         this.specs = new Map(usable.map((spec) => [spec.host, spec]));

@@ -1,7 +1,7 @@
 /** Keeps schedulers, and the programs that follow Marathon, from acting on the state of a backup. */
 import { UserError } from "../../../common/errors";
 import { askTwice } from "../../../common/lookup";
-import { followerPaths } from "../../../site/plan/discovery";
+import { followerPaths } from "../../../site/services/discovery/plan";
 import type { HostSpec, SitePlan } from "../../../site/plan/types";
 import { HostDownError, runOnEach, runOnHost } from "../../rescue/hosts";
 import { listFrameworks } from "./frameworks";
@@ -39,8 +39,12 @@ export function listHolds(plan: SitePlan): Hold[] {
     });
     // HAProxy keeps its servers while the program beside it is stopped.
     const followers = [
-        ...plan.loadBalancers.map((spec): Hold => ({ spec, unit: followerPaths("balance").unit, mode: "stopped" })),
-        ...plan.nameServers.map((spec): Hold => ({ spec, unit: followerPaths("names").unit, mode: "frozen" })),
+        ...plan.services.loadBalancer.map((spec): Hold => ({
+            spec,
+            unit: followerPaths("balance").unit,
+            mode: "stopped",
+        })),
+        ...plan.services.nameServer.map((spec): Hold => ({ spec, unit: followerPaths("names").unit, mode: "frozen" })),
     ];
     const hasMarathon = plan.schedulers.some(({ kind }) => kind === "marathon");
     return [...schedulers, ...followers.filter(({ spec, unit }) => hasMarathon && unit in spec.units)];

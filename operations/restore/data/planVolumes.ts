@@ -5,7 +5,7 @@ import { parseVolumeId, toSafePath } from "../../../clients/marathon/storage/ids
 import type { InstanceRecord } from "../../../clients/marathon/storage/instances";
 import { subtractResources } from "../../../clients/scheduler";
 import { UserError } from "../../../common/errors";
-import { volumePath } from "../../../site/plan/dataSets";
+import { volumePath } from "../../../site/services/backup/dataSets";
 import type { FoundInstance } from "../catchUp/instances";
 import { type DataRequest, findNamed, listOrphanedInstances, mayReplace } from "../../rescue/data/choose";
 import type { DataPlace, Snapshot, Transfer } from "../../rescue/data/hostData";

@@ -13,7 +13,11 @@ const WORK_TYPES = ["MarathonApp", "MarathonPod", "MarathonGroup", "MetronomeJob
 
 /** If the schedulers were held, the data is already in place. */
 export const restoreDataOnRunningSite: Phase = (run) => {
-    if (run.comparison !== undefined || run.context.site.plan.dataBackups === undefined || run.options.data?.isSkipped)
+    if (
+        run.comparison !== undefined ||
+        run.context.site.plan.services.dataBackup.length === 0 ||
+        run.options.data?.isSkipped
+    )
         return undefined;
     const data = run.get("data");
     return {

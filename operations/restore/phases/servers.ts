@@ -77,7 +77,7 @@ export const startZooKeeper: Phase = (run) => {
     const { recorded, targets } = run.get("services");
     const isStarting = run.get("plan").parts.get("zookeeper")?.isStarting === true;
     const needsRepair = isStarting || hasCopies(run.get("plan"));
-    const tools = selectTargets(site, targets, [...(site.plan.dataBackups ?? []), ...(site.plan.firewalls ?? [])]);
+    const tools = selectTargets(site, targets, [...site.plan.services.dataBackup, ...(site.plan.firewalls ?? [])]);
     const repair = (title: string, urns: readonly string[]): Promise<number> =>
         progress.runStep(title, () => stack.repairResources(urns), describeChanges);
     return {

@@ -8,7 +8,12 @@ import {
 } from "../../../definitions/balancer/labels";
 import { readLabelledApp } from "../../../definitions/balancer/ports";
 import { editDistance } from "../../../common/nearest";
-import { type BalancerTlsPlan, hasCertificateFor, listCertificateNames, planBalancerTls } from "../../plan/balancerTls";
+import {
+    type BalancerTlsPlan,
+    hasCertificateFor,
+    listCertificateNames,
+    planBalancerTls,
+} from "../../services/discovery/balancerTls";
 import { secretsIn } from "../../plan/secrets";
 import { type DeclaredWork, type DefinitionReport, listTexts } from "./work";
 

@@ -9,11 +9,11 @@ import { asObject, asString, objectsIn } from "../../../common/json";
 import { suggestName } from "../../../common/nearest";
 import { abbreviateList } from "../../../common/wording";
 import { formatPath } from "../../fieldPath";
-import { contains, describeData, isExcluded, listDataSets, listKnownData } from "../../plan/dataSets";
-import { listDataOnlyHosts, listTimerHosts } from "../../plan/storeAccess";
+import { contains, describeData, isExcluded, listDataSets, listKnownData } from "../../services/backup/dataSets";
+import { listDataOnlyHosts, listTimerHosts } from "../../services/backup/storeAccess";
 import type { SitePlan } from "../../plan/types";
 import type { SiteConfig } from "../../schema";
-import { type DataConfig, defaultEntry } from "../../schema/backup";
+import { type DataConfig, defaultEntry } from "../../services/backup/schema";
 import type { DeclaredItem, DeclaredJob } from "./work";
 
 type Item = DeclaredItem | (DeclaredJob & { readonly kind: "job" });

@@ -18,7 +18,7 @@ import { runPython } from "../../../operations/rescue/hosts";
 import { Progress } from "../../../operations/rescue/progress";
 import type { RescueContext, RescueSite } from "../../../operations/rescue/site";
 import { formatIssues, planSite } from "../../../site";
-import { volumePath } from "../../../site/plan/dataSets";
+import { volumePath } from "../../../site/services/backup/dataSets";
 import { listItems } from "../../../stack/declaredWork";
 import { installDataProgram, type Restic, runDataProgram } from "../../support/restic";
 import { changed } from "../../unit/site/sites";
@@ -101,7 +101,7 @@ export class DataSite {
         rmSync(this.homeOf(host), { recursive: true, force: true });
         installDataProgram(
             this.homeOf(host),
-            this.planned.plan.dataBackups?.find((spec) => spec.host === host),
+            this.planned.plan.services.dataBackup.find((spec) => spec.host === host),
         );
     }
 

@@ -34,7 +34,7 @@ export class DirectorySite extends DataSite {
         this.aheadSec += 2;
         const nowSec = Date.now() / 1000 + this.aheadSec;
         this.planned = this.plan({ path: PATH, hosts, keep: 20 });
-        for (const spec of this.planned.plan.dataBackups ?? []) {
+        for (const spec of this.planned.plan.services.dataBackup) {
             installDataProgram(this.homeOf(spec.host), spec);
             const file = join(this.homeOf(spec.host), "etc/db.json");
             writeFileSync(file, readFileSync(file, "utf8").replace(PATH, this.pathOf(spec.host)));

@@ -51,7 +51,7 @@ async function startReceiver(authorization: string): Promise<{ url: string; ca: 
 async function startPrometheus(settings: object): Promise<() => Promise<Record<string, string>>> {
     const [port, exporterPort, nodeExporterPort] = [await reservePort(), await reservePort(), await reservePort()];
     const usual = { hosts: ["bm3"], port, exporterPort, nodeExporterPort, everySec: 1, alerts: { forSec: 1 } };
-    const { files = {} } = planOf(changed({ monitoring: { ...usual, ...settings } })).monitoring?.monitors[0] ?? {};
+    const { files = {} } = planOf(changed({ monitoring: { ...usual, ...settings } })).services.monitoring[0] ?? {};
     for (const [path, { content = "" }] of Object.entries(files).filter(([name]) =>
         name.startsWith("/etc/prometheus/"),
     )) {

@@ -19,7 +19,8 @@ const plan = planOf(
         discovery: { hosts: ["bm3"], mesosDns: {} },
     }),
 );
-const serversOf = (name: string) => plan.schedulers.find(({ kind }) => kind === name)?.members ?? plan.nameServers;
+const serversOf = (name: string) =>
+    plan.schedulers.find(({ kind }) => kind === name)?.members ?? plan.services.nameServer;
 const dir = mkdtempSync(join(tmpdir(), "launchers-"));
 const script = join(dir, "launch");
 const list = join(dir, "list");

@@ -37,7 +37,7 @@ const { builds, campaigns } = planOf(releaseSite()).workloads;
 const [storeUrl = "", campaignUrl = ""] = [builds?.url, campaigns[0]?.url].map((url) =>
     url?.replace("http:", "https:"),
 );
-const monitorsOf = (changes: Tree) => planOf(releaseSite(changes)).monitoring?.monitors ?? [];
+const monitorsOf = (changes: Tree) => planOf(releaseSite(changes)).services.monitoring;
 const usualMonitors = monitorsOf({});
 
 jest.setTimeout(120_000);

@@ -135,7 +135,7 @@ class DataSite:
         mesos_restic.read_version.cache_clear()
 
     def deploy(self, *names: str, has_volumes: bool = False, **changes: object) -> List[Host]:
-        """As site/plan/dataBackups.ts has it. Other hosts keep their settings, like hosts that were down."""
+        """As site/services/backup/dataPlan.ts has it. Other hosts keep their settings, like hosts that were down."""
         self.clock.sleep(60)
         hosts = [self.hosts.setdefault(name, Host(self, name)) for name in names]
         for host in hosts:

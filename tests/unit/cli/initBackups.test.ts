@@ -37,7 +37,7 @@ hostTest("age")("the key that init names opens the site's backups", async () => 
 
 test("with a store, the hosts get timers; the private key is neither printed nor where Git would take it", async () => {
     const { plan, stdout, key } = await init("--backups", "ssh://backup@192.0.2.9/srv/mesos");
-    expect([plan.backups.length, statSync(key).mode & 0o777]).toEqual([3, 0o600]);
+    expect([plan.services.backup.length, statSync(key).mode & 0o777]).toEqual([3, 0o600]);
     const [, , secretLine = ""] = readFileSync(key, "utf8").split("\n");
     expect(stdout).not.toContain(secretLine);
     const listed = execFileSync("sh", ["-c", "git init -q && git add . && git ls-files"], {

@@ -18,6 +18,7 @@ import type { RescueContext } from "../../../operations/rescue/site";
 import { explainChecks } from "../../../provider/resources/marathonChecks";
 import type { SitePlan } from "../../../site";
 import { AnsweringServer } from "../../fakes/answers";
+import { servicesWith } from "../../fakes/services";
 
 jest.mock("../../../operations/rescue/hosts", () => ({
     ...jest.requireActual<object>("../../../operations/rescue/hosts"),
@@ -54,7 +55,6 @@ beforeAll(async () => {
     });
     plan = {
         ...{ cluster: "big", zookeeper: { members: [] }, schedulers: [], frameworks: [], workloads: { campaigns: [] } },
-        ...{ nameServers: [], backups: [] },
         masters: {
             members: [spec("m1", { kind: "mesosMaster", port: masterPort })],
             endpoints: [{ name: "m1", address, port: masterPort }],
@@ -62,7 +62,7 @@ beforeAll(async () => {
         pools: [
             { name: "work", agents: names.map((name) => spec(name, { kind: "mesosAgent", hostname: name, port })) },
         ],
-        loadBalancers: names.map((name) => spec(name, { kind: "loadBalancer", port })),
+        services: servicesWith({ loadBalancer: names.map((name) => spec(name, { kind: "loadBalancer", port })) }),
     } as unknown as SitePlan;
     const access = { plan, site: { ssh: {} }, passwords: new Map() } as unknown as SiteAccess;
     const urls = [await marathon.start()];

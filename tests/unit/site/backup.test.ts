@@ -6,45 +6,50 @@ const target = { to: "ssh://backup@10.0.0.9:2222/srv/mesos", hostKeys: ["ssh-ed2
 const site = (timer: object) => ({ backup: { recipients: [recipient], to: target.to, timer } });
 
 test("every ZooKeeper host and master has the timer, its settings, and a key that only root can read", () => {
-    const { backups, secrets } = planOf(changed(site({ ...target, at: ["02:30", "14:30"] })));
-    expect(backups.map(({ host }) => host)).toEqual(["bm1", "bm2", "bm3"]);
-    expect(JSON.parse(textOf(backups, "/etc/pulumi-mesos/backup/settings.json"))).toMatchObject({
+    const { services, secrets } = planOf(changed(site({ ...target, at: ["02:30", "14:30"] })));
+    expect(services.backup.map(({ host }) => host)).toEqual(["bm1", "bm2", "bm3"]);
+    expect(JSON.parse(textOf(services.backup, "/etc/pulumi-mesos/backup/settings.json"))).toMatchObject({
         host: "bm1",
         to: target.to,
         parts: [{ part: "zookeeper" }, { part: "registry", address: "10.0.0.1" }],
     });
-    expect(textOf(backups, "/etc/pulumi-mesos/backup/known_hosts")).toBe("[10.0.0.9]:2222 ssh-ed25519 AAAAC3Nza\n");
-    expect(backups[0]?.files["/etc/pulumi-mesos/backup/id"]).toMatchObject({ mode: "0600", secrets: ["backup-keys"] });
+    expect(textOf(services.backup, "/etc/pulumi-mesos/backup/known_hosts")).toBe(
+        "[10.0.0.9]:2222 ssh-ed25519 AAAAC3Nza\n",
+    );
+    expect(services.backup[0]?.files["/etc/pulumi-mesos/backup/id"]).toMatchObject({
+        mode: "0600",
+        secrets: ["backup-keys"],
+    });
     expect(secrets.filter(({ name }) => name.startsWith("backup"))).toEqual([{ name: "backup-keys", length: 40 }]);
-    expect(textOf(backups, "/etc/systemd/system/mesos-backup.timer")).toContain(
+    expect(textOf(services.backup, "/etc/systemd/system/mesos-backup.timer")).toContain(
         "OnCalendar=*-*-* 02:30:00\nOnCalendar=*-*-* 14:30:00\n",
     );
     // Settings and programs are read at each run: nothing but another time of day restarts the timer.
-    expect(backups[0]?.units).toEqual({
+    expect(services.backup[0]?.units).toEqual({
         "mesos-backup.timer": { enabled: true, active: true, restartOn: ["/etc/systemd/system/mesos-backup.timer"] },
     });
 });
 
 test("a mounted folder needs no key", () => {
-    const { backups, secrets } = planOf(
+    const { services, secrets } = planOf(
         changed({ backup: { recipients: [recipient], to: "/mnt/b", timer: { to: "/mnt/b" } } }),
     );
-    expect(Object.keys(backups[0]?.files ?? {})).not.toContain("/etc/pulumi-mesos/backup/id");
+    expect(Object.keys(services.backup[0]?.files ?? {})).not.toContain("/etc/pulumi-mesos/backup/id");
     expect(secrets.map(({ name }) => name)).not.toContain("backup-key");
 });
 
 test("an S3-compatible store is used with Amazon's client and a key that only root can read", () => {
     const to = "s3://site-backups/alpha";
     const s3 = { endpoint: "https://s3.example.org" };
-    const { backups, secrets } = planOf(changed({ backup: { recipients: [recipient], to, s3, timer: { to } } }));
-    const [first] = backups;
+    const { services, secrets } = planOf(changed({ backup: { recipients: [recipient], to, s3, timer: { to } } }));
+    const [first] = services.backup;
     const keyFile = "/etc/pulumi-mesos/backup/s3-key.ini";
     expect(first?.packages.map(({ name }) => name)).toEqual(["age", "python3-boto3"]);
     expect(first?.files[keyFile]).toMatchObject({
         mode: "0600",
         secrets: ["backup-s3-access-key", "backup-s3-secret-key"],
     });
-    expect(JSON.parse(textOf(backups, "/etc/pulumi-mesos/backup/settings.json"))).toMatchObject({
+    expect(JSON.parse(textOf(services.backup, "/etc/pulumi-mesos/backup/settings.json"))).toMatchObject({
         to,
         s3: { ...s3, region: "us-east-1", keyFile },
     });
@@ -61,7 +66,7 @@ test("refuses an S3 store that no backup uses", () => {
 });
 
 test("with a folder of this machine, hosts get no files", () => {
-    expect(planOf(changed({ backup: { recipients: [recipient] } })).backups).toEqual([]);
+    expect(planOf(changed({ backup: { recipients: [recipient] } })).services.backup).toEqual([]);
 });
 
 test.each<[string, object, string]>([

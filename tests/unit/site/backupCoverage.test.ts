@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { RecordedResource } from "../../../clients/pulumiState";
 import { formatIssues, planSite, planSiteWork } from "../../../site";
-import { listDataSets } from "../../../site/plan/dataSets";
+import { listDataSets } from "../../../site/services/backup/dataSets";
 import { listServices } from "../../../site/plan/services";
 import { siteWith } from "../workloads/campaigns/sites";
 import { changed, planOf, type Tree } from "./sites";
@@ -106,7 +106,7 @@ test.each<[object, string[], string[]]>([
     [S3, ["backup-s3-access-key", "backup-s3-secret-key"], ["backup-s3-access-key-bm4", "backup-s3-secret-key-bm4"]],
     [{ ...SSH, timer: { access: "shared", hostKeys: ["ssh-ed25519 AAAA"] } }, ["backup-key"], ["backup-key"]],
 ])("with %j, a master has %j and an agent %j", (backup, ...logins) => {
-    const { dataBackups = [] } = planOf(changed({ backup: { ...backup, data } }));
+    const dataBackups = planOf(changed({ backup: { ...backup, data } })).services.dataBackup;
     const held = dataBackups.map(({ files }) => Object.values(files).flatMap(({ secrets }) => secrets));
     expect(held).toEqual(logins.map((names) => [...names, "backup-data-pages"]));
 });

@@ -5,7 +5,7 @@ import type { JsonObject } from "../../../common/json";
 import { planSite, planSiteWork } from "../../../site";
 import { countReruns } from "../../../site/deployed/setupSteps";
 import { loadStack } from "../../../site/load";
-import { listDataSets } from "../../../site/plan/dataSets";
+import { listDataSets } from "../../../site/services/backup/dataSets";
 import { listServices } from "../../../site/plan/services";
 import { listAllWork } from "../../../site/plan/work";
 import { changed, faultsOf, planOf, type Tree, warningsOf } from "./sites";
@@ -58,7 +58,7 @@ test("a failed check raises an alert", () => {
 test("a host gets only the secrets of its own data, and no generation renews them", () => {
     const data = { pages, mail: { path: "/srv/mail", hosts: ["bm5"], login: "mail" } };
     const plan = planOf(siteWith(data, { secrets: { generation: 2 } }));
-    const held = plan.dataBackups?.map(({ host, files }) => [
+    const held = plan.services.dataBackup.map(({ host, files }) => [
         host,
         ...Object.values(files).flatMap(({ secrets }) => secrets),
     ]);

@@ -45,7 +45,7 @@ function checkApp(app: object, loadBalancer?: object): readonly Issue[] {
 }
 
 function render(app: object, loadBalancer: object = {}, takenPorts: number[] = []) {
-    const text = textOf(planOf(siteWith(loadBalancer)).loadBalancers, "/etc/pulumi-mesos/balance.json");
+    const text = textOf(planOf(siteWith(loadBalancer)).services.loadBalancer, "/etc/pulumi-mesos/balance.json");
     const { balancer } = JSON.parse(text) as LoadBalancerFile;
     return renderHaproxy(parseServices({ apps: [app] }), balancer, new Set(takenPorts));
 }
@@ -192,7 +192,7 @@ describe("loadBalancer.tls", () => {
         const plan = planOf(given(shop.certificate));
         expect(listSigned(plan)).toEqual([]);
         expect(plan.secrets).toContainEqual({ name: "shop-key", length: 0, given: true });
-        const file = plan.loadBalancers[0]?.files["/etc/pulumi-mesos/balance-certificate-shop.pem"];
+        const file = plan.services.loadBalancer[0]?.files["/etc/pulumi-mesos/balance-certificate-shop.pem"];
         expect(file).toMatchObject({ mode: "0600", owner: "haproxy" });
         const planned = file?.content ?? "";
         const found = extractSecrets(planned, fillSecrets(planned, { "shop-key": shop.key }));
@@ -220,7 +220,7 @@ describe("loadBalancer.tls", () => {
     test("Prometheus alerts before the certificate expires", () => {
         const rulesOf = (site: Tree): string =>
             textOf(
-                planOf(changed({ monitoring: { hosts: ["bm3"] } }, site)).monitoring?.monitors ?? [],
+                planOf(changed({ monitoring: { hosts: ["bm3"] } }, site)).services.monitoring,
                 "/etc/prometheus/pulumi-mesos.rules.yml",
             );
         const plain = { "zookeeper tls": false, "masters tls": false, "marathon tls": false };

@@ -106,10 +106,10 @@ test("Metronome gets the same settings under its own names", () => {
 test("programs that follow Marathon get the authority's certificate, but only with HTTPS", () => {
     const discovery = { hosts: ["bm3"] };
     const settings = (site: Tree): unknown =>
-        JSON.parse(planOf(site).nameServers[0]?.files["/etc/pulumi-mesos/names.json"]?.content ?? "{}");
+        JSON.parse(planOf(site).services.nameServer[0]?.files["/etc/pulumi-mesos/names.json"]?.content ?? "{}");
     const caFile = "/etc/pulumi-mesos/names-authorities.pem";
     expect(settings(tree({ discovery }))).toMatchObject({ marathon: { caFile } });
-    expect(planOf(tree({ discovery })).nameServers[0]?.files[caFile]?.content).toBe(site.ca);
+    expect(planOf(tree({ discovery })).services.nameServer[0]?.files[caFile]?.content).toBe(site.ca);
     const plain = tree({ discovery, "marathon tls": false });
     expect(settings(plain)).not.toHaveProperty("marathon.caFile");
     expect(planOf(plain).schedulers[0]?.ca).toBeUndefined();
@@ -160,7 +160,9 @@ describe("with the site's own authority", () => {
             secrets: ["key-marathon-bm2"],
         });
         expect(files["/etc/marathon/tls-authorities.pem"]?.values).toEqual(["authorities"]);
-        expect(plan.nameServers[0]?.files["/etc/pulumi-mesos/names-authorities.pem"]?.values).toEqual(["authorities"]);
+        expect(plan.services.nameServer[0]?.files["/etc/pulumi-mesos/names-authorities.pem"]?.values).toEqual([
+            "authorities",
+        ]);
         // Nothing is asked of the administrator.
         expect(plan.secrets.filter(({ given }) => given)).toEqual([]);
     });
@@ -174,7 +176,7 @@ describe("with the site's own authority", () => {
     });
 
     test("the exporter gets the authorities' certificates", () => {
-        const [monitor] = planOf(own({ monitoring: { hosts: ["bm3"] } })).monitoring?.monitors ?? [];
+        const [monitor] = planOf(own({ monitoring: { hosts: ["bm3"] } })).services.monitoring;
         const caFile = "/etc/pulumi-mesos/exporter-authorities-marathon.pem";
         expect(JSON.parse(monitor?.files["/etc/pulumi-mesos/exporter.json"]?.content ?? "{}")).toMatchObject({
             jobs: { marathon: [{ tls: { caFile } }, { tls: { caFile } }] },

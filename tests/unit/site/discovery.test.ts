@@ -10,9 +10,9 @@ const both = {
 };
 
 test("a load balancer follows the site's Marathon with a password that only it can read", () => {
-    const { loadBalancers, nameServers, secrets } = planOf(changed(both));
-    expect(loadBalancers.map(({ host }) => host)).toEqual(["bm1", "bm2"]);
-    expect(JSON.parse(textOf(loadBalancers, "/etc/pulumi-mesos/balance.json"))).toMatchObject({
+    const { services, secrets } = planOf(changed(both));
+    expect(services.loadBalancer.map(({ host }) => host)).toEqual(["bm1", "bm2"]);
+    expect(JSON.parse(textOf(services.loadBalancer, "/etc/pulumi-mesos/balance.json"))).toMatchObject({
         marathon: {
             urls: ["https://10.0.0.1:8080", "https://10.0.0.2:8080"],
             user: "marathon",
@@ -20,26 +20,28 @@ test("a load balancer follows the site's Marathon with a password that only it c
         },
         balancer: { group: "external", httpPort: 80 },
     });
-    const password = loadBalancers[0]?.files["/etc/pulumi-mesos/balance-password"];
+    const password = services.loadBalancer[0]?.files["/etc/pulumi-mesos/balance-password"];
     expect(password).toMatchObject({ mode: "0600", owner: "haproxy", secrets: ["marathon-http"] });
     expect(secrets.map(({ name }) => name)).toContain("marathon-http");
-    expect(JSON.parse(textOf(nameServers, "/etc/pulumi-mesos/names.json"))).toMatchObject({
+    expect(JSON.parse(textOf(services.nameServer, "/etc/pulumi-mesos/names.json"))).toMatchObject({
         listen: { address: "10.0.0.3", port: 53 },
         masters: "zk://10.0.0.1:2181,10.0.0.2:2181,10.0.0.3:2181/mesos",
     });
-    expect(textOf(nameServers, "/etc/systemd/system/pulumi-mesos-names.service")).toContain("CAP_NET_BIND_SERVICE");
+    expect(textOf(services.nameServer, "/etc/systemd/system/pulumi-mesos-names.service")).toContain(
+        "CAP_NET_BIND_SERVICE",
+    );
 });
 
 test("one of several name servers delays its stop, and does not restart for that", () => {
     const path = "/etc/systemd/system/pulumi-mesos-names.service.d/stop.conf";
-    const { nameServers } = planOf(changed({ ...both, discovery: { hosts: ["bm[2-3]"] } }));
-    expect(textOf(nameServers, path)).toMatch(/^ExecStop=.*sleep 6/m);
-    expect(nameServers[0]?.units["pulumi-mesos-names.service"]?.restartOn).not.toContain(path);
-    expect(planOf(changed(both)).nameServers[0]?.files[path]).toBeUndefined();
+    const { services } = planOf(changed({ ...both, discovery: { hosts: ["bm[2-3]"] } }));
+    expect(textOf(services.nameServer, path)).toMatch(/^ExecStop=.*sleep 6/m);
+    expect(services.nameServer[0]?.units["pulumi-mesos-names.service"]?.restartOn).not.toContain(path);
+    expect(planOf(changed(both)).services.nameServer[0]?.files[path]).toBeUndefined();
 });
 
 test("only a change of its unit restarts HAProxy; all other changes reload it", () => {
-    const [first] = planOf(changed(both)).loadBalancers;
+    const [first] = planOf(changed(both)).services.loadBalancer;
     expect(first?.units["haproxy.service"]?.restartOn).toEqual(["/etc/systemd/system/haproxy.service"]);
     expect(first?.units["pulumi-mesos-balance.service"]?.restartOn).toContain("/etc/pulumi-mesos/balance.json");
 });
@@ -48,11 +50,13 @@ test("the password of an existing Marathon is a secret of the stack", () => {
     const existing = { urls: ["http://m:8080"], user: "ops", passwordSecret: "marathon-password" };
     const plan = planOf(changed({ marathon: { existing }, loadBalancer: { hosts: ["bm1"] } }));
     expect(plan.secrets).toContainEqual({ name: "marathon-password", length: 32, given: true });
-    expect(textOf(plan.loadBalancers, "/etc/pulumi-mesos/balance-password")).toBe("@@secret:marathon-password@@");
+    expect(textOf(plan.services.loadBalancer, "/etc/pulumi-mesos/balance-password")).toBe(
+        "@@secret:marathon-password@@",
+    );
 });
 
 test("the plan contains a mark in place of a program's text", () => {
-    const [first] = planOf(changed(both)).loadBalancers;
+    const [first] = planOf(changed(both)).services.loadBalancer;
     if (first === undefined) throw new Error("no load balancer");
     const path = "/usr/local/lib/pulumi-mesos/balance.js";
     expect(first.files[path]?.content).toBe(programMark("bin/host/discovery.js"));
@@ -64,8 +68,8 @@ describe("with Mesos-DNS", () => {
         changed({ ...structuredClone(both), loadBalancer: undefined, "discovery mesosDns": mesosDns, ...more });
 
     test("its time limit for ZooKeeper can be set, in any letter case", () => {
-        const { nameServers } = planOf(tree({ "discovery mesosDns": { settings: { ZkDetectionTimeout: 9 } } }));
-        const limits = textOf(nameServers, "/etc/mesos-dns/config.json").match(/zkDetectionTimeout": \d+/gi);
+        const { services } = planOf(tree({ "discovery mesosDns": { settings: { ZkDetectionTimeout: 9 } } }));
+        const limits = textOf(services.nameServer, "/etc/mesos-dns/config.json").match(/zkDetectionTimeout": \d+/gi);
         expect(limits).toEqual(['ZkDetectionTimeout": 9']);
     });
 
@@ -76,9 +80,9 @@ describe("with Mesos-DNS", () => {
     });
 
     test("its configuration has the masters and a credential, in a file that only it can read", () => {
-        const { nameServers, secrets } = planOf(tree());
-        const [first] = nameServers;
-        expect(JSON.parse(textOf(nameServers, "/etc/mesos-dns/config.json"))).toEqual({
+        const { services, secrets } = planOf(tree());
+        const [first] = services.nameServer;
+        expect(JSON.parse(textOf(services.nameServer, "/etc/mesos-dns/config.json"))).toEqual({
             IPSources: ["netinfo", "mesos", "host"],
             SOAMname: "ns1.mesos",
             SOARname: "root.ns1.mesos",
@@ -100,7 +104,7 @@ describe("with Mesos-DNS", () => {
             zk: "zk://10.0.0.1:2181,10.0.0.2:2181,10.0.0.3:2181/mesos",
         });
         expect(first?.files["/etc/mesos-dns/config.json"]).toMatchObject({ mode: "0600", owner: "mesos-dns" });
-        expect(textOf(nameServers, "/etc/systemd/system/mesos-dns.service")).toContain(
+        expect(textOf(services.nameServer, "/etc/systemd/system/mesos-dns.service")).toContain(
             "AmbientCapabilities=CAP_NET_BIND_SERVICE\nNoNewPrivileges=true\nExecStart=/usr/local/lib/pulumi-mesos/mesos-dns-launch /usr/bin/mesos-dns -config=/etc/mesos-dns/config.json\n",
         );
         expect(first?.packages).toEqual([{ name: "mesos-dns", version: "0.9.3" }]);
@@ -116,7 +120,7 @@ describe("with Mesos-DNS", () => {
         const mayDo = Object.keys(acls).filter((name) => JSON.stringify(acls[name]).includes("mesos-dns"));
         expect(mayDo).toEqual(["view_executors", "view_frameworks", "view_roles", "view_tasks"]);
         const open = planOf(tree({ "authentication http": false }));
-        expect(textOf(open.nameServers, "/etc/mesos-dns/config.json")).not.toContain("mesosCredentials");
+        expect(textOf(open.services.nameServer, "/etc/mesos-dns/config.json")).not.toContain("mesosCredentials");
         expect(JSON.stringify(open.masters)).not.toContain("principal-mesos-dns");
         expect(JSON.stringify(planOf(changed(structuredClone(both))).masters)).not.toContain("principal-mesos-dns");
     });

@@ -42,7 +42,7 @@ test("absent hosts have neither machines nor services, and raise no alerts", () 
         "vm2 nodeExporter",
     ]);
     expect(plan.openstack?.instances.map(({ host }) => host)).toEqual(["vm2"]);
-    const monitors = plan.monitoring?.monitors ?? [];
+    const monitors = plan.services.monitoring;
     expect(textOf(monitors, "/etc/prometheus/prometheus.yml").match(/elastic: "true"/g)).toHaveLength(8);
     const rules = textOf(monitors, "/etc/prometheus/pulumi-mesos.rules.yml");
     for (const part of [
@@ -55,7 +55,7 @@ test("absent hosts have neither machines nor services, and raise no alerts", () 
 });
 
 test("the unit changes with the declaration, but not with the administrator's home folder", () => {
-    const filesOf = (changes: Tree) => planOf(elasticSite(changes)).autoscaler?.files;
+    const filesOf = (changes: Tree) => planOf(elasticSite(changes)).services.autoscaler[0]?.files;
     expect(filesOf({ "ssh privateKeyFile": "/home/a/key" })).toEqual(filesOf({ "ssh privateKeyFile": "/home/b/key" }));
     expect(filesOf({ "pools burst resources cpus": 1 })).not.toEqual(filesOf({}));
 });

@@ -17,16 +17,18 @@ test("every service with a page gets the links, and none restarts for them", () 
 });
 
 test("the page may only view roles, passes Metronome's firewall, and keeps its passwords to itself", () => {
-    const { cluster, masters, pools, frontPages = [], firewalls = [] } = planOf(releaseSite());
+    const { cluster, masters, pools, services, firewalls = [] } = planOf(releaseSite());
     const acls = Object.entries(JSON.parse(textOf(masters.members, "/etc/mesos/acls.json")) as object);
     expect(acls.filter((acl) => JSON.stringify(acl).includes("front-page")).map(([action]) => action)).toEqual([
         "view_roles",
     ]);
     expect(JSON.stringify(pools)).not.toContain("principal-front-page");
-    expect(Object.values(frontPages[0]?.files ?? {}).filter(({ secrets }) => secrets.length > 0)).toMatchObject([
-        { mode: "0600", owner: "mesos-front-page", secrets: ["marathon-http", "principal-front-page"] },
-        { mode: "0600", owner: "mesos-front-page", secrets: [expect.stringMatching(/^key-page-/)] },
-    ]);
+    expect(Object.values(services.frontPage[0]?.files ?? {}).filter(({ secrets }) => secrets.length > 0)).toMatchObject(
+        [
+            { mode: "0600", owner: "mesos-front-page", secrets: ["marathon-http", "principal-front-page"] },
+            { mode: "0600", owner: "mesos-front-page", secrets: [expect.stringMatching(/^key-page-/)] },
+        ],
+    );
     expect(
         textOf(
             firewalls.filter(({ host }) => host === "bm3"),

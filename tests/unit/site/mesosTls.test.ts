@@ -104,7 +104,7 @@ test("all clients of the masters get the authorities' certificates: frameworks, 
     expect(json(workQueue, "/etc/mesos-workqueue/config.json")).toMatchObject({
         tls: { mode: "required", authoritiesFile: file },
     });
-    const exporter = plan.monitoring?.monitors[0]?.files;
+    const exporter = plan.services.monitoring[0]?.files;
     const caFile = "/etc/pulumi-mesos/exporter-authorities-mesos.pem";
     expect(find(exporter, caFile)).toEqual(authorities(caFile));
     expect(json(exporter, "/etc/pulumi-mesos/exporter.json")).toMatchObject({
@@ -113,13 +113,13 @@ test("all clients of the masters get the authorities' certificates: frameworks, 
             "mesos-agent": [4, 5, 6].map(() => ({ tls: { mode: "required", caFile } })),
         },
     });
-    const names = plan.nameServers[0]?.files;
+    const names = plan.services.nameServer[0]?.files;
     expect(json(names, "/etc/mesos-dns/config.json")).toMatchObject({
         mesosHTTPSOn: true,
         caCertFile: "/etc/mesos-dns/mesos-authorities.pem",
     });
     expect(names?.["/etc/mesos-dns/mesos-authorities.pem"]?.content).toBe("@@value:authorities@@");
-    expect(json(plan.backups[0]?.files, "/etc/pulumi-mesos/backup/settings.json")).toMatchObject({
+    expect(json(plan.services.backup[0]?.files, "/etc/pulumi-mesos/backup/settings.json")).toMatchObject({
         parts: expect.arrayContaining([
             expect.objectContaining({
                 part: "registry",

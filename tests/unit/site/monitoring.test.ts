@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import type { RuleGroup } from "../../../site/plan/alerts";
+import type { RuleGroup } from "../../../site/services/monitoring/alerts";
 import { listServices } from "../../../site/plan/services";
 import { changed, faultsOf, cloudSections, planOf, textOf, warningsOf } from "./sites";
 
@@ -27,10 +27,9 @@ interface Config {
 }
 
 const configOf = (changes: object = whole): Config =>
-    parse(textOf(planOf(changed({ ...changes })).monitoring?.monitors ?? [], CONFIG)) as Config;
+    parse(textOf(planOf(changed({ ...changes })).services.monitoring, CONFIG)) as Config;
 const rulesOf = (changes: object = whole) =>
-    (parse(textOf(planOf(changed({ ...changes })).monitoring?.monitors ?? [], RULES)) as { groups: RuleGroup[] })
-        .groups;
+    (parse(textOf(planOf(changed({ ...changes })).services.monitoring, RULES)) as { groups: RuleGroup[] }).groups;
 
 test("every declared service is monitored, under its host's name", () => {
     const jobs = Object.fromEntries(
@@ -50,8 +49,8 @@ test("every declared service is monitored, under its host's name", () => {
         prometheus: ["bm3"],
         alertmanager: ["10.0.0.9:9093"],
     });
-    const { monitoring } = planOf(changed(whole));
-    const asked = JSON.parse(textOf(monitoring?.monitors ?? [], SETTINGS)) as { jobs: Record<string, unknown[]> };
+    const { services } = planOf(changed(whole));
+    const asked = JSON.parse(textOf(services.monitoring, SETTINGS)) as { jobs: Record<string, unknown[]> };
     expect(Object.keys(asked.jobs).sort()).toEqual(
         Object.keys(jobs)
             .filter((job) => !["node", "prometheus", "alertmanager"].includes(job))
@@ -61,7 +60,7 @@ test("every declared service is monitored, under its host's name", () => {
 
 test("the exporter has its own credentials, which only allow it to read metrics and roles", () => {
     const plan = planOf(changed(whole));
-    const [monitor] = plan.monitoring?.monitors ?? [];
+    const [monitor] = plan.services.monitoring;
     expect(monitor?.files["/etc/pulumi-mesos/exporter-mesos"]).toMatchObject({
         content: "@@secret:principal-monitor@@",
         mode: "0600",
@@ -82,7 +81,7 @@ test("the exporter has its own credentials, which only allow it to read metrics 
 
 test("without `monitoring`, there is no principal, and hosts get no files", () => {
     const plan = planOf(changed({}));
-    expect(plan.monitoring).toBeUndefined();
+    expect([...plan.services.monitoring, ...plan.services.nodeExporter]).toEqual([]);
     expect(plan.secrets.map(({ name }) => name)).not.toContain("principal-monitor");
     expect(JSON.stringify(listServices(plan))).not.toContain("monitor");
 });
@@ -98,7 +97,7 @@ test("without HTTP authentication, the exporter has no password", () => {
         }),
     );
     expect(plan.secrets.map(({ name }) => name)).not.toContain("principal-monitor");
-    expect(textOf(plan.monitoring?.monitors ?? [], SETTINGS)).not.toContain("login");
+    expect(textOf(plan.services.monitoring, SETTINGS)).not.toContain("login");
 });
 
 test("every rule has a unique name in its group, a severity, and an existing runbook", () => {
@@ -214,7 +213,7 @@ test("a new host changes no other node exporter of a large site", () => {
             [`hosts ${range}`]: { kind: "bareMetal", address: `10.30.0.[1-${agents}]`, zone: "a" },
             "pools many": { hosts: [range], resources: { cpus: 4, memMiB: 4096, diskMiB: 10_000 } },
         });
-        return planOf(site).monitoring?.nodes.find(({ host }) => host === "n1");
+        return planOf(site).services.nodeExporter.find(({ host }) => host === "n1");
     };
     expect(planFirst(100)).toMatchObject({ service: { members: [{ name: "n1", address: "10.30.0.1" }] } });
     expect(planFirst(101)).toEqual(planFirst(100));
@@ -241,7 +240,7 @@ describe("a protected Alertmanager", () => {
 
     test("has its secret from the stack, in a file that only Prometheus reads", () => {
         const plan = planOf(withAccess({ tokenSecret: "am" }));
-        const files = Object.values(plan.monitoring?.monitors[0]?.files ?? {});
+        const files = Object.values(plan.services.monitoring[0]?.files ?? {});
         expect(plan.secrets).toContainEqual(expect.objectContaining({ name: "am", given: true }));
         expect(files.filter(({ secrets }) => secrets.includes("am"))).toMatchObject([
             { mode: "0600", owner: "prometheus" },

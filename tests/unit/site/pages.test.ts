@@ -39,9 +39,11 @@ test("each page's key belongs to the user of its service, and to no other servic
 
 test("neither TLS nor other groups restart a page's service", () => {
     const listRestarts = (changes: Tree): unknown[] =>
-        listServices({ ...planOf(releaseSite(changes)), monitoring: undefined }).map(({ units, files }) =>
-            Object.values(units).flatMap(({ restartOn }) => restartOn.map((path) => files[path]?.content)),
-        );
+        listServices(planOf(releaseSite(changes)))
+            .filter(({ service }) => service.kind !== "monitoring")
+            .map(({ units, files }) =>
+                Object.values(units).flatMap(({ restartOn }) => restartOn.map((path) => files[path]?.content)),
+            );
     expect(listRestarts({ pages: { tls: { mode: "required" } } })).toEqual(listRestarts({}));
     const withLogins = { loadBalancer: { hosts: ["bm1"] }, pages: { domain: "site.test", login } };
     const withOwners = { ...withLogins, "workloads validations physics owners": ["a"], "pages login readers": ["b"] };

@@ -8,17 +8,17 @@ const site = (relay: Tree = {}, changes: Tree = {}): Tree =>
     changed({ "frameworks spark": framework(relay), ...changes });
 
 test("a relay changes no file of the masters, and has only its framework's secret", () => {
-    const { masters, relays = [] } = planOf(site());
+    const { masters, services } = planOf(site());
     expect(masters).toEqual(planOf(changed({ "frameworks spark": {} })).masters);
-    const secret = Object.entries(relays[0]?.files ?? {}).filter(([, file]) => file.secrets.length > 0);
+    const secret = Object.entries(services.relay[0]?.files ?? {}).filter(([, file]) => file.secrets.length > 0);
     expect(secret).toMatchObject([[SETTINGS, { mode: "0600", owner: "mesos-relay", secrets: ["principal-spark"] }]]);
 });
 
 test("it follows the masters' TLS, and restarts for a new authority", () => {
-    const { relays = [] } = planOf(site({}, { "masters tls": { mode: "required" } }));
+    const { services } = planOf(site({}, { "masters tls": { mode: "required" } }));
     const caFile = "/etc/pulumi-mesos/mesos-relay-spark.pem";
-    expect(JSON.parse(textOf(relays, SETTINGS))).toMatchObject({ tls: { mode: "required", caFile } });
-    expect(relays[0]?.units["mesos-relay-spark.service"]?.restartOn).toContain(caFile);
+    expect(JSON.parse(textOf(services.relay, SETTINGS))).toMatchObject({ tls: { mode: "required", caFile } });
+    expect(services.relay[0]?.units["mesos-relay-spark.service"]?.restartOn).toContain(caFile);
 });
 
 test("security groups open the scheduler's ports", () => {
@@ -32,10 +32,10 @@ test("security groups open the scheduler's ports", () => {
 
 test("two relays on a host need two ports, and both are monitored", () => {
     expect(faultsOf(site({}, { "frameworks airflow": framework() }))).toMatchObject([{ code: "PORT_CLASH" }]);
-    const { monitoring } = planOf(
+    const { services } = planOf(
         site({}, { "frameworks airflow": framework({ port: 506 }), "monitoring hosts": ["bm1"] }),
     );
-    const { jobs } = JSON.parse(textOf(monitoring?.monitors ?? [], "/etc/pulumi-mesos/exporter.json")) as ExporterFile;
+    const { jobs } = JSON.parse(textOf(services.monitoring, "/etc/pulumi-mesos/exporter.json")) as ExporterFile;
     expect(jobs["relay"]).toMatchObject([
         { host: "bm4", port: 506 },
         { host: "bm4:505", port: 505 },

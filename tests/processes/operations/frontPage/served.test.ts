@@ -39,9 +39,9 @@ beforeAll(async () => {
     const ports = Object.fromEntries(Object.entries(servers).map(([path, server]) => [path, portOf(server)]));
     // The fixed answers come by HTTP.
     const plain = { "masters tls": false, "marathon tls": false, "metronome tls": false, "pages tls": false };
-    const { frontPages = [] } = planOf(releaseSite({ ...ports, ...plain, "frontPage everySec": 2 }));
+    const { services } = planOf(releaseSite({ ...ports, ...plain, "frontPage everySec": 2 }));
     const install = (name: string, port: string): string => {
-        const text = fillSecrets(textOf(frontPages, `/etc/pulumi-mesos/${name}`), SECRETS);
+        const text = fillSecrets(textOf(services.frontPage, `/etc/pulumi-mesos/${name}`), SECRETS);
         writeFileSync(join(dir, name), text.replace(/\b1?0\.0\.0\.\d\b/g, "127.0.0.1").replace(/\b4051\b/, port));
         return join(dir, name);
     };

@@ -6,7 +6,7 @@ import { createBackup } from "../../../../operations/backup/create";
 import { Progress } from "../../../../operations/rescue/progress";
 import type { RescueContext } from "../../../../operations/rescue/site";
 import { openSiteStore } from "../../../../operations/rescue/siteStore";
-import { listStoreConnections } from "../../../../site/plan/storeConnections";
+import { listStoreConnections } from "../../../../site/services/backup/storeConnections";
 import { formatIssues, planSite } from "../../../../site";
 import type { SiteStack } from "../../../../stack/siteStack";
 import { hasSshd, type Sshd, startSshd } from "../../../support/sshd";

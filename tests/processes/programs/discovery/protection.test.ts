@@ -89,7 +89,7 @@ describeWithHaproxy("a load balancer that faces the network", () => {
             "certificate-balancer-bm1": own.certificate,
             "shop-key": shop.key,
         };
-        for (const [path, { content }] of Object.entries(plan.loadBalancers[0]?.files ?? {})) {
+        for (const [path, { content }] of Object.entries(plan.services.loadBalancer[0]?.files ?? {})) {
             if (!/balance(-certificate|\.json)/.test(path)) continue;
             const text = fillSecrets(content, values).replaceAll("/etc/pulumi-mesos", folder);
             writeFileSync(join(folder, basename(path)), text);
@@ -305,7 +305,7 @@ describeWithHaproxy("a load balancer that faces the network", () => {
     });
 
     test("the exporter reports the end of each certificate", async () => {
-        const text = textOf(plan.monitoring?.monitors ?? [], "/etc/pulumi-mesos/exporter.json");
+        const text = textOf(plan.services.monitoring, "/etc/pulumi-mesos/exporter.json");
         const targets = (JSON.parse(text) as ExporterFile).jobs["load-balancer"] ?? [];
         const samples = await Promise.all(
             targets.map((target) => probeTarget({ ...target, address: NEAR }, () => undefined)),
@@ -340,7 +340,7 @@ describeWithHaproxy("a load balancer that faces the network", () => {
             agent.destroy();
         }
         expect(answers.filter(({ result }) => !String(result).startsWith("task"))).toEqual([]);
-        const [spec] = plan.loadBalancers;
+        const [spec] = plan.services.loadBalancer;
         expect(spec?.units["haproxy.service"]?.restartOn).toEqual(["/etc/systemd/system/haproxy.service"]);
         expect(spec?.units["pulumi-mesos-balance.service"]?.restartOn).toContain(
             "/etc/pulumi-mesos/balance-certificate-site.pem",

@@ -57,9 +57,9 @@ async function deploy(hosts: string[], { entry = "db", cluster = "small", isDryR
         changed({ cluster, backup: { recipients, to, timer: { hostKeys: [sshd.hostKey] }, data } }),
     );
     if ("issues" in result) throw new Error(formatIssues(result.issues));
-    const { backups, dataBackups = [], storeAccess } = result.plan;
+    const { services, storeAccess } = result.plan;
     if (storeAccess === undefined) throw new Error("the plan has no keys");
-    for (const spec of [...backups, ...dataBackups]) install(spec, entry);
+    for (const spec of [...services.backup, ...services.dataBackup]) install(spec, entry);
     const { port, privateKeyFile, knownHostsFile } = sshd;
     const inputs = {
         ...storeAccess,

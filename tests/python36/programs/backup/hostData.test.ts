@@ -40,7 +40,7 @@ function deploy(entry: object = {}, site?: Tree, exclude?: string[]): void {
     const result = planSite(changed({ backup }, site));
     if ("issues" in result) throw new Error(formatIssues(result.issues));
     deployed = result;
-    installDataProgram(dir, result.plan.dataBackups?.[0]);
+    installDataProgram(dir, result.plan.services.dataBackup[0]);
 }
 
 /** @param patch Python that runs first @throws {Error} with the program's message */

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { readStatus } from "../../../../operations/observe/status/readStatus";
 import type { HostSpec, SitePlan } from "../../../../site";
 import { Authority } from "../../../fakes/authority";
+import { servicesWith } from "../../../fakes/services";
 
 const mockFolder = mkdtempSync(join(tmpdir(), "bastion-"));
 const authority = new Authority("Site CA");
@@ -64,7 +65,7 @@ test("services behind a bastion of the site are reached through it, and so are t
     const scheduler = { frameworkName: "x" };
     const plan = {
         ...{ cluster: "lab", masters: { members: [] }, workloads: { campaigns: [] } },
-        ...{ loadBalancers: [], nameServers: [], backups: [], pools: [], endpoints: { masters: [] } },
+        ...{ services: servicesWith(), pools: [], endpoints: { masters: [] } },
         zookeeper: { members: [spec({ kind: "zookeeper", clientPort: zookeeper })] },
         schedulers: [
             { members: [spec({ ...scheduler, kind: "marathon", port: marathon, tls: { ca: authority.ca } })] },

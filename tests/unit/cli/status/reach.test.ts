@@ -3,6 +3,7 @@ import { formatTable } from "../../../../cli/status/table";
 import { type Reach, testReach } from "../../../../clients/ssh/reach";
 import { readStatus } from "../../../../operations/observe/status/readStatus";
 import type { SitePlan } from "../../../../site";
+import { servicesWith } from "../../../fakes/services";
 
 jest.mock("../../../../clients/ssh/reach");
 jest.mock("../../../../clients/zookeeper/client", () => ({
@@ -28,7 +29,7 @@ async function readEnsemble(...addresses: string[]) {
     }));
     const plan = {
         ...{ cluster: "lab", masters: { members: [] }, workloads: { campaigns: [] }, schedulers: [] },
-        ...{ loadBalancers: [], nameServers: [], backups: [], pools: [], endpoints: { masters: [] } },
+        ...{ services: servicesWith(), pools: [], endpoints: { masters: [] } },
         zookeeper: { members },
     } as unknown as SitePlan;
     const status = await readStatus({ stack: "prod", plan, urls: [], readMachines: () => Promise.resolve(machines) });

@@ -18,6 +18,7 @@ import { readBackups } from "../../../../operations/backup/status";
 import type { HostSpec, SitePlan } from "../../../../site";
 import { Authority } from "../../../fakes/authority";
 import { bigSite } from "./samples";
+import { servicesWith } from "../../../fakes/services";
 
 const servers: (Server | TcpServer)[] = [];
 const listen = async (server: Server | TcpServer): Promise<number> => {
@@ -93,10 +94,8 @@ async function site(slaves: object[], standby = master(false)): Promise<SitePlan
             ],
         },
         schedulers: [],
-        loadBalancers: [],
-        nameServers: [],
+        services: servicesWith(),
         workloads: { campaigns: [] },
-        backups: [],
         pools: [
             {
                 name: "work",

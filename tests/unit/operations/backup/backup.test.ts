@@ -17,6 +17,7 @@ import { addMembers, type RescueContext, type RescueSite } from "../../../../ope
 import { openSiteStore } from "../../../../operations/rescue/siteStore";
 import { backUpDeployed } from "../../../../operations/backup/stateBackup";
 import type { SiteStack } from "../../../../stack/siteStack";
+import { servicesWith } from "../../../fakes/services";
 
 function mockOnly(path: string, ...names: string[]): object {
     const actual = jest.requireActual<object>(`../../../../operations/rescue/${path}`);
@@ -73,7 +74,7 @@ function createContext(backup: object = {}, plan: object = {}, rehearsal?: objec
     const site = {
         ...location,
         site: { backup: { recipients: ["key"], keep: 2, to: "/store", ...backup }, rehearsal },
-        plan: { cluster: "c", backups: [], ...plan },
+        plan: { cluster: "c", services: servicesWith(), ...plan },
         members: { zookeeper: listMembers("zookeeper"), registry: listMembers("registry") },
     } as unknown as RescueSite;
     jest.mocked(addMembers).mockReturnValue(site);
@@ -201,7 +202,10 @@ describe("backup", () => {
 
     test("of data tries every host, fails if one does, and starts a series over only with that host's own consent", async () => {
         const hosts = ["a1", "a2"];
-        const plan = { dataBackups: hosts.map((host) => ({ host })), confirm: "c,c:empty:db@a2" };
+        const plan = {
+            services: servicesWith({ dataBackup: hosts.map((host) => ({ host })) }),
+            confirm: "c,c:empty:db@a2",
+        };
         const save = jest
             .spyOn(HostData.prototype, "save")
             .mockResolvedValue([])
@@ -289,7 +293,7 @@ describe("a checkout that names hosts which were given up", () => {
     test("is refused by the store, if the state is as old", async () => {
         jest.mocked(runPython).mockResolvedValue(Buffer.from('"the site was deployed on other hosts"'));
         await expectRefusal(
-            createContext({}, { backups: [{}] }),
+            createContext({}, { services: servicesWith({ backup: [{}] }) }),
             /^nothing was stored: the site was deployed on other/,
         );
     });

@@ -55,7 +55,7 @@ function planBalancer(settings: object = {}): object | undefined {
         }),
     );
     if ("issues" in result) throw new Error(formatIssues(result.issues));
-    return result.plan.loadBalancers[0];
+    return result.plan.services.loadBalancer[0];
 }
 
 const plain = planBalancer({ tls: false });

@@ -22,7 +22,7 @@ test("a rescue knows the backups of the app's data from the state", () => {
         inputs: { definition: appWithVolume("/shop/db") },
         propertyDependencies: { server: [marathon] },
     };
-    const listHosts = ({ plan }: typeof site) => (plan.dataBackups ?? []).map(({ host }) => host);
+    const listHosts = ({ plan }: typeof site) => plan.services.dataBackup.map(({ host }) => host);
     expect(listHosts(addMachineConnections(site, []))).toEqual([]);
     expect(listHosts(addMachineConnections(site, [app]))).toEqual(["bm4", "bm5", "bm6"]);
 });

@@ -28,6 +28,7 @@ import {
     snapshot,
     volume,
 } from "./dataSamples";
+import { servicesWith } from "../../../fakes/services";
 
 jest.mock("../../../../operations/restore/catchUp/compare", () => ({ readWork: jest.fn() }));
 jest.mock("../../../../operations/restore/catchUp/holds", () => ({ controlHolds: jest.fn(), surveyHolds: jest.fn() }));
@@ -49,7 +50,7 @@ const listUsedVolumes = jest.fn<string[][], [unknown]>();
 
 function open(data?: DataRequest): DataRestore {
     const agents = HOSTS.map((host) => ({ host, service: { kind: "mesosAgent", hostname: `${host}.test` } }));
-    const plan = { cluster: "c", pools: [{ agents }], dataBackups: agents };
+    const plan = { cluster: "c", pools: [{ agents }], services: servicesWith({ dataBackup: agents }) };
     const stack = { repairResources: (urns: string[]) => steps.take(`start ${urns.join().replaceAll("x::", "")}`) };
     const context = { site: { site: { backup: { data: world.entries } }, plan }, stack, progress };
     const listUrns = (hosts: string[]): string[] => hosts.map((host) => `x::agent-${host}`);

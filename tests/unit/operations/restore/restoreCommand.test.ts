@@ -30,7 +30,7 @@ jest.mock("../../../../operations/restore/phases/phases", () => ({
 jest.mock("../../../../operations/restore/rotatedSecrets", () => ({ warnOfRotatedSecrets: jest.fn() }));
 jest.mock("../../../../operations/backup/stateBackup", () => ({ backUpDeployed: jest.fn() }));
 jest.mock("../../../../provider/lock/siteLock");
-jest.mock("../../../../site/plan/dataSets", () => ({ listDataSets: () => [{ name: "db", hosts: ["a1"] }] }));
+jest.mock("../../../../site/services/backup/dataSets", () => ({ listDataSets: () => [{ name: "db", hosts: ["a1"] }] }));
 jest.mock("../../../../stack/deploy/lastDeployment");
 jest.mock("../../../../stack/deploy/restartMetronome");
 jest.mock("../../../../stack/engine/start", () => ({ startEngine: () => Promise.reject(new Error("engine started")) }));

@@ -9,6 +9,7 @@ import { inspectSite } from "../../../../operations/restore/phases/prepare";
 import type { RestoreOptions } from "../../../../operations/restore/restorePlan";
 import type { RescueContext } from "../../../../operations/rescue/site";
 import { completeSite } from "../../../../operations/restore/verify";
+import { servicesWith } from "../../../fakes/services";
 
 jest.mock("../../../../operations/restore/claims");
 jest.mock("../../../../operations/rescue/hosts");
@@ -27,7 +28,7 @@ interface Course {
     readonly problems?: readonly string[];
     readonly dataProblems?: readonly string[];
     readonly failureNote?: string;
-    readonly dataBackups?: object;
+    readonly dataBackups?: readonly object[];
     readonly skipsData?: boolean;
     readonly rehearsal?: object;
 }
@@ -37,7 +38,15 @@ let log: string[];
 const note = (step: string): Promise<void> => Promise.resolve(void steps.push(step));
 
 function prepare(course: Course): [RescueContext, RestoreOptions] {
-    const { copyId, silentHosts = [], types = [], problems = [], dataProblems = [], dataBackups, rehearsal } = course;
+    const {
+        copyId,
+        silentHosts = [],
+        types = [],
+        problems = [],
+        dataProblems = [],
+        dataBackups = [],
+        rehearsal,
+    } = course;
     const resources = types.map((type) => ({ urn: type, type: `mesos:index:${type}` }));
     jest.mocked(inspectSite).mockImplementation((run) => {
         run.record({
@@ -58,7 +67,11 @@ function prepare(course: Course): [RescueContext, RestoreOptions] {
     });
     const members = { zookeeper: [{ host: "z1" }], registry: [{ host: "m1" }] };
     const context = {
-        site: { site: { rehearsal }, plan: { dataBackups, instances: [] }, members },
+        site: {
+            site: { rehearsal },
+            plan: { services: servicesWith({ dataBackup: dataBackups }), instances: [] },
+            members,
+        },
         stack: { refreshResources: (urns: string[]) => note(`refresh ${urns.join()}`) },
         progress: new Progress((line) => log.push(line.replace(/^\S+ +/, ""))),
     };
@@ -83,9 +96,9 @@ const ENDING = ["deploy", "claim", ...UNMARK];
 
 test.each<[Course, string[]]>([
     [{}, ENDING],
-    [{ dataBackups: {} }, ["data", ...ENDING]],
-    [{ dataBackups: {}, skipsData: true }, ENDING],
-    [{ dataBackups: {}, wasHeld: true }, ENDING],
+    [{ dataBackups: [{}] }, ["data", ...ENDING]],
+    [{ dataBackups: [{}], skipsData: true }, ENDING],
+    [{ dataBackups: [{}], wasHeld: true }, ENDING],
     [{ copyId: "monday", types: ["HostConfig", ...WORK] }, [`refresh ${WORK.join()}`, ...ENDING]],
     [{ copyId: "monday", types: ["HostConfig"] }, ENDING],
     [{ types: ["MarathonApp"] }, ENDING],
@@ -107,7 +120,7 @@ test.each<[Course, boolean]>([
 
 test("--check previews the data, and names no claim on a site without backups", async () => {
     jest.mocked(listHostClaims).mockReturnValue([]);
-    await previewRestore(...prepare({ dataBackups: {} }));
+    await previewRestore(...prepare({ dataBackups: [{}] }));
     expect([steps, log.filter((line) => line.includes("backups"))]).toEqual([["preview"], []]);
 });
 

@@ -18,6 +18,7 @@ import { needsHolds, type RestoreOptions, type RestorePlan } from "../../../../o
 import type { RescueContext } from "../../../../operations/rescue/site";
 import { findMissingSettings } from "../../../../operations/restore/verify";
 import { Steps } from "../../../support/steps";
+import { servicesWith } from "../../../fakes/services";
 
 function mockFunctions(...names: string[]): object {
     return Object.fromEntries(names.map((name) => [name, jest.fn()]));
@@ -137,13 +138,17 @@ function prepare(course: Course): [RescueContext, RestoreOptions] {
         if (needsHolds(plan)) run.comparison = { removedAgents: ["a9"], evidence: { nodes: "the backup" } } as never;
         return undefined;
     });
-    const extras = { dataBackups: [specOf("dataBackup", "a2")], firewalls: [specOf("firewall", "m1")] };
+    const extras = {
+        services: servicesWith({ dataBackup: [specOf("dataBackup", "a2")] }),
+        firewalls: [specOf("firewall", "m1")],
+    };
     const site = {
         site: { rehearsal: course.rehearsal },
         recorded: siteName && { name: siteName },
         plan: {
             instances: [],
             schedulers: [{ members: [specOf("marathon", "m1")] }],
+            services: servicesWith(),
             ...(hasExtras === true ? extras : {}),
         },
         members: { zookeeper: [{ host: "z1" }, { host: "z2" }], registry: [{ host: "m1" }, { host: "m2" }] },

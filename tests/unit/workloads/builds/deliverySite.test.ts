@@ -44,7 +44,7 @@ test("two deliveries share a host, each with its own settings, tools and privile
 });
 
 test("Prometheus scrapes deliveries and alerts on their problems", () => {
-    const files = JSON.stringify(planOf(siteWith()).monitoring?.monitors[0]?.files);
+    const files = JSON.stringify(planOf(siteWith()).services.monitoring[0]?.files);
     expect(files).toContain("10.0.0.21:8733");
     expect(files).toContain("delivery_troubles > 0");
 });

@@ -244,8 +244,8 @@ describe("checks of pull requests", () => {
 
     test("Prometheus scrapes the store, and alerts when a token is refused", () => {
         const monitoring = { hosts: [planOf(example()).masters.members[0]?.host] };
-        const { monitoring: planned, workloads } = planOf(withCheck({ monitoring }));
-        const read = (name: string): string => textOf(planned?.monitors ?? [], `/etc/prometheus/${name}`);
+        const { services, workloads } = planOf(withCheck({ monitoring }));
+        const read = (name: string): string => textOf(services.monitoring, `/etc/prometheus/${name}`);
         expect((parse(read("prometheus.yml")) as { scrape_configs: object[] }).scrape_configs).toContainEqual({
             job_name: "build-store",
             static_configs: [expect.objectContaining({ targets: [new URL(workloads.builds?.url ?? "").host] })],

@@ -1,6 +1,6 @@
 /** Campaigns in `backup.data`. */
 import { listUnsavedData } from "../../../../site/checks/definitions/savedData";
-import { listDataSets } from "../../../../site/plan/dataSets";
+import { listDataSets } from "../../../../site/services/backup/dataSets";
 import { textOf } from "../../site/sites";
 import { planWith } from "./sites";
 
@@ -30,7 +30,7 @@ test.each([
     [{ workload: "productions.pilot" }, ".private"],
     [{ path: "/var/lib/mesos-campaign", hosts: ["store1"] }, "production-pilot/.private"],
 ])("with %j, the host knows the service, its user and its private files", (mc, excluded) => {
-    const { dataBackups = [] } = plan({ mc }).plan;
+    const dataBackups = plan({ mc }).plan.services.dataBackup;
     expect(dataBackups).toMatchObject([{ host: "store1", users: [{ name: "workqueue" }] }]);
     const settings = JSON.parse(textOf(dataBackups, "/etc/pulumi-mesos/data-backup/mc.json")) as Record<
         string,
