@@ -7,7 +7,7 @@ export interface Measured {
     readonly peakMiB: number;
     readonly output: string;
     /** By the names in measure.py. */
-    readonly kinds: Readonly<Record<string, { readonly peakMiB: number } | undefined>>;
+    readonly kinds: Readonly<Record<string, { readonly cpu: number; readonly peakMiB: number } | undefined>>;
 }
 
 export interface BestRun extends Measured {
@@ -25,6 +25,7 @@ export interface Project {
     readonly dir: string;
     readonly env: NodeJS.ProcessEnv;
     preview(stack: string): Promise<Measured>;
+    run(args: readonly string[], options?: { more?: NodeJS.ProcessEnv }): Promise<Measured>;
     pretendUp(stack: string): Promise<Measured>;
 }
 
@@ -56,8 +57,9 @@ export function takeTurns<Name extends string>(
 export function project(
     name: string,
     stackFiles: Record<string, string>,
-    options?: { isOffline?: boolean },
+    options?: { main?: string; isOffline?: boolean },
 ): Promise<Project>;
+export function previewUnchanged(site: Project, stack: string): Promise<Measured>;
 export function judge(what: string, measured: number, baseline: number, goal: number): PartResult["goals"][number];
 export function judgeAgainstRelease(
     subject: string,

@@ -38,8 +38,7 @@ export function scratch(name) {
 export const RELEASE = process.env.BENCH_AGAINST ?? "c46d03b7";
 const releases = [];
 
-/** Builds the commit to compare with. @returns its own version of this module */
-export async function openRelease() {
+function buildRelease() {
     const dir = scratch("release");
     execFileSync("git", ["archive", "--output", join(dir, "tree.tar"), RELEASE], { cwd: projectDir });
     execFileSync("tar", ["xf", "tree.tar"], { cwd: dir });
@@ -47,6 +46,12 @@ export async function openRelease() {
     // Otherwise it would install its own packages into the shared folder.
     cpSync(join(projectDir, "package-lock.json"), join(dir, "package-lock.json"), { preserveTimestamps: true });
     execFileSync(process.execPath, ["build.mjs"], { cwd: dir });
+    return dir;
+}
+
+/** Builds the commit to compare with, unless `BENCH_CHECKOUT` names a built checkout of it. @returns its own version of this module */
+export async function openRelease() {
+    const dir = process.env.BENCH_CHECKOUT ?? buildRelease();
     releases.push(await import(pathToFileURL(join(dir, "tests", "bench", "lib.mjs")).href));
     return releases.at(-1);
 }

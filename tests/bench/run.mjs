@@ -28,6 +28,7 @@ async function runTyped(file, ...args) {
         entryPoints: [join(here, file)],
         outfile,
         banner,
+        define: { __dirname: JSON.stringify(join(projectDir, "bin")) },
         bundle: true,
         platform: "node",
         format: "esm",
@@ -39,6 +40,10 @@ async function runTyped(file, ...args) {
 
 const parts = {
     daily: () => runTyped("daily.ts"),
+    speed: async () => {
+        await ensureBundle();
+        return runTyped("speed.ts");
+    },
     tls: () => runTyped("tls.ts"),
     preview: async () => (await import("./preview.mjs")).preview(),
     program: async () => {
