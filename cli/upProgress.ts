@@ -1,8 +1,8 @@
 /** The progress of an `up`: a line for each step that says something or ends, and below them one that names what is under way. */
 import { stripVTControlCharacters } from "node:util";
+import { nameOf } from "../clients/pulumiUrn";
 import { formatNames } from "../common/wording";
 import { wrapLines, wrapText } from "../common/wrapping";
-import { nameOf } from "../provider/urn";
 import type { RunView } from "../stack/deploy/display";
 import { says, unwrapError } from "../stack/engine/formats";
 import { type Diagnostic, type EngineEvent, removeFormatting, type StepMetadata } from "../stack/preview/events";

@@ -32,6 +32,7 @@ export interface RecordedResource {
     readonly created?: string;
     readonly modified?: string;
     readonly protect?: boolean;
+    readonly customTimeouts?: JsonObject;
     readonly inputs?: JsonObject;
     readonly outputs?: JsonObject;
 }

@@ -1,8 +1,8 @@
 /** The plugin's part in a run whose state is written only at its end: see `stack/deploy/bulk.ts`. */
 import { createHash } from "node:crypto";
+import { nameOf, typeOf } from "../clients/pulumiUrn";
 import { UserError } from "../common/errors";
 import { readRunContext } from "../common/runContext";
-import { nameOf, typeOf } from "./urn";
 
 /** Short, because those of thousands of apps travel in one variable. */
 export const digestUrn = (urn: string): string => createHash("sha256").update(urn).digest("base64url").slice(0, 10);

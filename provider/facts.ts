@@ -42,6 +42,8 @@ export type Fact =
     | { readonly kind: "appStops" }
     /** The cloud refuses so many hosts of an elastic pool that it cannot reach its `max`. */
     | { readonly kind: "poolLimit" }
+    /** A cloud has not answered all questions. A preview accepts that, and an update may not. */
+    | { readonly kind: "uncheckedCloud" }
     /** A machine is deleted with the only copy of a quorum's data. It is refused unless that is confirmed. */
     | { readonly kind: "dataLoss" }
     /** The run would end persistent volumes. It is refused unless that is confirmed. */

@@ -10,6 +10,7 @@ import { PluginInfo } from "@pulumi/pulumi/proto/plugin_pb";
 import * as rpc from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
+import { nameOf, stackOf, typeOf } from "../clients/pulumiUrn";
 import { noteCancellation } from "../common/cancellation";
 import { ChangeTracker } from "../common/changeTracker";
 import { noteStack } from "../common/commandText";
@@ -38,7 +39,6 @@ import { PlainStruct, providerService } from "./structCodec";
 import { decodeStruct, encodeStruct } from "./structs";
 import { UnfinishedError } from "./unfinished";
 import { addReason, splitRecorded } from "./unfinishedReason";
-import { nameOf, stackOf, typeOf } from "./urn";
 import {
     type DecodedProperties,
     decodeProperties,

@@ -1,6 +1,6 @@
 /** Changes an exported state. Its secrets stay as they are, encrypted or not. */
 import type { RecordedResource } from "../clients/pulumiState";
-import { stackOf } from "../provider/urn";
+import { stackOf } from "../clients/pulumiUrn";
 
 /** From one output of `pulumi stack export` to another; the same text if nothing changes. */
 export type StateEdit = (text: string) => string;

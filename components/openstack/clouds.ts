@@ -8,6 +8,7 @@ import {
     describeRequirements,
     listChosenAddresses,
 } from "../../provider/functions/cloudRequirements";
+import { encodeFact } from "../../provider/facts";
 import { checkCloud, type CheckCloudResult } from "../../provider/sdk";
 import type { OpenStackPlan } from "../../site/plan/types";
 
@@ -59,6 +60,8 @@ export async function checkClouds(plan: OpenStackPlan, run: CloudRun): Promise<C
         if (unreached !== undefined) void log(`project ${project}: quotas and names were not checked: ${unreached}`);
         else if (unchecked !== undefined)
             void log(`project ${project}: some quotas or rules were not checked: ${unchecked}`);
+    if (results.some(({ unreached, unchecked }) => (unreached ?? unchecked) !== undefined))
+        void pulumi.log.debug(encodeFact({ kind: "uncheckedCloud" }));
     for (const { project, foreignNetworks = [] } of results)
         for (const [network, ports] of listChosenAddresses(project, plan, question))
             if (foreignNetworks.includes(network))

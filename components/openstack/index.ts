@@ -14,7 +14,7 @@ import type { InstancePlan, OpenStackPlan, PoolPlan } from "../../site/plan/type
 import { askCloud } from "../autoscale/askCloud";
 import { resolveOutput, waitWithoutDependency } from "../shared/outputs";
 import { Turns } from "../shared/turns";
-import type { VolumeCheck } from "../shared/volumeGuard";
+import type { RunCheck } from "../shared/guard";
 import { checkClouds, type CloudState } from "./clouds";
 import { listMissedSettings, readPublicKeys } from "./firstLogin";
 import { createAssignedPort, type PortOwner } from "./ports";
@@ -46,7 +46,7 @@ export interface SiteCloudOptions {
     /** The site's part of the state. */
     readonly recorded: readonly RecordedResource[];
     /** Becomes part of the gate. @default - none */
-    readonly checkVolumes?: VolumeCheck;
+    readonly checkRun?: RunCheck;
     /** Of the projects. */
     readonly options: pulumi.ComponentResourceOptions;
     /** @default - the site creates all providers and ports */
@@ -118,7 +118,7 @@ export class SiteCloud {
 
     private openGate(): Promise<void> {
         return (this.gate ??= this.clouds.then(({ servers }) =>
-            this.settings.checkVolumes?.(
+            this.settings.checkRun?.(
                 [...servers.values()].filter(({ status }) => status === "ERROR").map(({ name }) => name),
             ),
         ));

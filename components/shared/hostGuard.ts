@@ -9,9 +9,9 @@ import { listRecordedServices } from "../../site/change/hostRename";
 import { isExampleAddress } from "../../site/checks/placeholders";
 import type { HostSpec } from "../../site/plan/hostSpec";
 import { listServices } from "../../site/plan/services";
+import type { GuardedRun, PlannedRun, RunCheck } from "./guard";
 import { hasEngine } from "./ownState";
-import { connectBeforeRun, type PlannedRun } from "./packageGuard";
-import type { VolumeCheck } from "./volumeGuard";
+import { connectBeforeRun } from "./packageGuard";
 
 const describeAddresses = (connection: Connection): string =>
     `${connection.address} ${sshAddressOf(connection)} ${connection.port ?? 22}`;
@@ -44,27 +44,19 @@ function listCheckedHosts(run: PlannedRun, failed: readonly string[]): CheckedHo
     });
 }
 
-async function checkHosts(run: PlannedRun, failed: readonly string[], parent: pulumi.Resource | undefined) {
+async function checkHosts(run: GuardedRun, failed: readonly string[]): Promise<void> {
     const hosts = listCheckedHosts(run, failed);
     if (hosts.every(({ role }) => role === "staying")) return;
     const args = { cluster: run.plan.cluster, hosts: JSON.stringify(hosts) };
     const { faults = [], warnings = [] } = (await pulumi.runtime.invoke("mesos:index:checkHosts", args, {
-        parent,
+        parent: run.owner,
     })) as CheckHostsResult;
     for (const warning of warnings) await pulumi.log.warn(warning);
     if (faults.length > 0) throw new pulumi.RunError([...faults, "nothing was changed"].join("\n"));
 }
 
-/** A restore and the autoscaler must not be stopped by a host that they leave alone. @param owner the site's component */
-export function guardHosts(
-    run: PlannedRun,
-    owner: pulumi.Resource | undefined,
-    otherCheck: VolumeCheck | undefined,
-): VolumeCheck | undefined {
-    if (!hasEngine() || isRunFor("repair") || readRunContext().resize) return otherCheck;
-    return async (failed) => {
-        // Together, so that a host which is down costs one timeout. A wrong host explains other faults, so it is reported first.
-        const results = await Promise.allSettled([checkHosts(run, failed, owner), otherCheck?.(failed)]);
-        for (const result of results) if (result.status === "rejected") throw result.reason;
-    };
+/** A restore and the autoscaler must not be stopped by a host that they leave alone. */
+export function guardHosts(run: GuardedRun): RunCheck | undefined {
+    if (!hasEngine() || isRunFor("repair") || readRunContext().resize) return undefined;
+    return (failed) => checkHosts(run, failed);
 }

@@ -1,7 +1,7 @@
 /** `pulumi import` puts a resource at the top of the stack. Without an alias, the next run would delete it there, and on its server. */
 import * as pulumi from "@pulumi/pulumi";
+import { nameOf } from "../../clients/pulumiUrn";
 import { groupBy } from "../../common/groupBy";
-import { nameOf } from "../../provider/urn";
 import { oncePerRun, readOwnResources } from "./ownState";
 import { findScope } from "./scope";
 

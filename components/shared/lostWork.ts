@@ -7,18 +7,12 @@ import { listRecordedServices } from "../../site/change/hostRename";
 import type { HostSpec } from "../../site/plan/hostSpec";
 import { listServices } from "../../site/plan/services";
 import { serviceKinds } from "../../site/serviceKinds";
-import type { PlannedRun } from "./packageGuard";
-import type { VolumeCheck } from "./volumeGuard";
+import type { GuardedRun, RunCheck } from "./guard";
 
 const hasWork = ({ service }: HostSpec): boolean => serviceKinds()[service.kind].work !== undefined;
 
-/** @param owner the site's component */
-export function warnAboutLostWork(
-    { plan, recorded }: PlannedRun,
-    owner: pulumi.Resource | undefined,
-    earlierCheck: VolumeCheck | undefined,
-): VolumeCheck | undefined {
-    if (!pulumi.runtime.isDryRun() || readRunContext().resize) return earlierCheck;
+export function warnAboutLostWork({ plan, recorded, owner }: GuardedRun): RunCheck | undefined {
+    if (!pulumi.runtime.isDryRun() || readRunContext().resize) return undefined;
     const planned = new Map(
         listServices(plan)
             .filter(hasWork)
@@ -27,9 +21,8 @@ export function warnAboutLostWork(
     const services = listRecordedServices(recorded)
         .filter((spec) => hasWork(spec) && planned.get(spec.rollout.tier) !== spec.host)
         .map(({ host, connection, offline, rollout, service }) => ({ host, connection, offline, rollout, service }));
-    if (services.length === 0) return earlierCheck;
-    return async (failed) => {
-        await earlierCheck?.(failed);
+    if (services.length === 0) return undefined;
+    return async () => {
         const { warnings = [] } = (await pulumi.runtime.invoke(
             "mesos:index:checkLostWork",
             { services },

@@ -9,23 +9,15 @@ import { isRunFor, readRunContext } from "../../common/runContext";
 import type { CheckPackagesResult, Upload } from "../../provider/functions/checkPackages";
 import { isRemote, listDownloads } from "../../provider/host/downloads";
 import { describeInstallation, type Installation, mergeInstallations } from "../../provider/host/installation";
-import { type HostSetupPlan, type HostSpec, secretsIn, type SitePlan } from "../../site";
+import { type HostSpec, secretsIn } from "../../site";
 import { findReplacedMachines } from "../../site/change/volumes/machines";
 import { isExampleAddress } from "../../site/checks/placeholders";
 import { DeployedPackages } from "../../site/deployed/packages";
 import { listServices } from "../../site/plan/services";
-import type { SiteConfig } from "../../site/schema";
 import { workloads } from "../../site/workloads/workload";
+import type { GuardedRun, PlannedRun, RunCheck } from "./guard";
 import { hasEngine } from "./ownState";
-import type { VolumeCheck } from "./volumeGuard";
 import { warnOfIssues } from "./warnings";
-
-export interface PlannedRun {
-    readonly plan: SitePlan;
-    readonly setup: readonly Pick<HostSetupPlan, "host">[];
-    /** The site's part of the state. */
-    readonly recorded: readonly RecordedResource[];
-}
 
 /** Only the state has the address and the host keys of a virtual machine. Its login there is that of whoever ran the last `up`. */
 function completeConnection(
@@ -140,20 +132,12 @@ async function simulate(
     return (await pulumi.runtime.invoke("mesos:index:checkPackages", args, { parent })) as CheckPackagesResult;
 }
 
-/**
- * Adds the simulation to the checks before a run. A restore and the autoscaler must not be stopped by a host that they leave alone.
- * @param owner the site's component
- */
-export function guardPackages(
-    run: PlannedRun & { readonly site: SiteConfig },
-    owner: pulumi.Resource | undefined,
-    earlierCheck: VolumeCheck | undefined,
-): VolumeCheck | undefined {
-    if (!hasEngine() || isRunFor("repair") || readRunContext().resize) return earlierCheck;
+/** A restore and the autoscaler must not be stopped by a host that they leave alone. */
+export function guardPackages(run: GuardedRun): RunCheck | undefined {
+    if (!hasEngine() || isRunFor("repair") || readRunContext().resize) return undefined;
     return async (failed) => {
-        await earlierCheck?.(failed);
         const installations = listInstallations(run, failed);
-        const { faults = [], warnings = [], systems } = await simulate(installations, listUploads(run), owner);
+        const { faults = [], warnings = [], systems } = await simulate(installations, listUploads(run), run.owner);
         const software = new DeployedPackages(run.recorded, systems);
         const issues = workloads
             .list()

@@ -7,8 +7,7 @@ import { findPending } from "../../provider/pending";
 import { listRecordedServices } from "../../site/change/hostRename";
 import type { HostSpec } from "../../site/plan/hostSpec";
 import { listServices } from "../../site/plan/services";
-import type { PlannedRun } from "./packageGuard";
-import type { VolumeCheck } from "./volumeGuard";
+import type { GuardedRun, RunCheck } from "./guard";
 
 const WITNESSES = 3;
 
@@ -16,13 +15,8 @@ const listHosts = (services: readonly HostSpec[]): CheckRemovalsArgs["leaving"] 
     ...new Map(services.map(({ host, connection }) => [host, { host, connection }])).values(),
 ];
 
-/** @param owner the site's component */
-export function guardRemovals(
-    { plan, recorded }: PlannedRun,
-    owner: pulumi.Resource | undefined,
-    earlierCheck: VolumeCheck | undefined,
-): VolumeCheck | undefined {
-    if (!pulumi.runtime.isDryRun() || readRunContext().resize) return earlierCheck;
+export function guardRemovals({ plan, recorded, owner }: GuardedRun): RunCheck | undefined {
+    if (!pulumi.runtime.isDryRun() || readRunContext().resize) return undefined;
     const planned = listServices(plan);
     const keyOf = ({ host, service }: HostSpec): string => `${service.kind} ${host}`;
     const declared = new Set(planned.map(keyOf));
@@ -38,10 +32,9 @@ export function guardRemovals(
                 !declared.has(keyOf(spec)) && !succeeded.has(spec.rollout.tier) && !confirms(plan, "forget", spec.host),
         ),
     );
-    if (leaving.length === 0) return earlierCheck;
+    if (leaving.length === 0) return undefined;
     const staying = listHosts(online.filter((spec) => declared.has(keyOf(spec)))).slice(0, WITNESSES);
-    return async (failed) => {
-        await earlierCheck?.(failed);
+    return async () => {
         const { dead = [] } = (await pulumi.runtime.invoke(
             "mesos:index:checkRemovals",
             { cluster: plan.cluster, leaving, staying },

@@ -6,7 +6,7 @@
  */
 import type * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
-import { nameOf } from "../../provider/urn";
+import { nameOf } from "../../clients/pulumiUrn";
 import { type VolumeUse, emptyVolumeUse } from "../../site/change/volumes/volumeUse";
 import { isProgramWork, listServerSources, listSiteNames, SEPARATOR } from "../../site/deployed/record";
 

@@ -11,11 +11,9 @@ import { localName } from "../../site/deployed/place";
 import { privateKeySecret } from "../../site/plan/certificates";
 import { hasPlaceholder } from "../../site/unknownValues";
 import { readAdoptedCertificates } from "./certificates";
+import type { GuardedRun, PlannedRun, RunCheck } from "./guard";
 import { exportOwnState, hasEngine, readOwnResources } from "./ownState";
-import type { PlannedRun } from "./packageGuard";
 import { findScope, selectResources } from "./scope";
-import type { GivenSecrets } from "./stackConfig";
-import type { VolumeCheck } from "./volumeGuard";
 
 const SECRET_TYPE = "mesos:index:GeneratedSecret";
 const CERTIFICATE_TYPE = "mesos:index:Certificate";
@@ -41,7 +39,7 @@ function listNewServers({ plan, recorded }: PlannedRun): HostSpec[] {
  *
  * @returns the values by name; undefined if the state cannot be decrypted
  */
-function readGenerated({ recorded }: PlannedRun, owner: pulumi.Resource | undefined): Map<string, string> | undefined {
+function readGenerated({ recorded, owner }: GuardedRun): Map<string, string> | undefined {
     const hasSecrets = recorded.some(({ type }) => type === SECRET_TYPE || type === CERTIFICATE_TYPE);
     const state = hasSecrets ? exportOwnState("--show-secrets") : [];
     if (state instanceof Error) return undefined;
@@ -67,11 +65,11 @@ function fillFiles({ files }: HostSpec, readSecret: (name: string) => string): H
     );
 }
 
-async function checkServers(run: PlannedRun, given: GivenSecrets, owner: pulumi.Resource | undefined): Promise<void> {
-    const { plan } = run;
+async function checkServers(run: GuardedRun): Promise<void> {
+    const { plan, secrets: given, owner } = run;
     const members = listNewServers(run);
     const isGivenUnknown = plan.secrets.some(({ name }) => given.value(name) && given.text(name) === undefined);
-    const generated = members.length === 0 || isGivenUnknown ? undefined : readGenerated(run, owner);
+    const generated = members.length === 0 || isGivenUnknown ? undefined : readGenerated(run);
     if (generated === undefined) return;
     const readSecret = (name: string): string => given.text(name) ?? generated.get(name) ?? NEW_SECRET;
     const servers = members.map((spec) => ({ ...spec, cluster: plan.cluster, files: fillFiles(spec, readSecret) }));
@@ -83,17 +81,8 @@ async function checkServers(run: PlannedRun, given: GivenSecrets, owner: pulumi.
     if (refusal !== undefined) throw new pulumi.RunError(refusal);
 }
 
-/** @param owner the site's component */
-export function guardSecrets(
-    run: PlannedRun,
-    given: GivenSecrets,
-    owner: pulumi.Resource | undefined,
-    earlierCheck: VolumeCheck | undefined,
-): VolumeCheck | undefined {
+export function guardSecrets(run: GuardedRun): RunCheck | undefined {
     const isSkipped = isRunFor("repair") || confirms(run.plan, "secrets", "cluster");
-    if (!hasEngine() || isSkipped || readOwnResources() instanceof Error) return earlierCheck;
-    // Side by side, because both wait for hosts that are down.
-    return async (failed) => {
-        await Promise.all([earlierCheck?.(failed), checkServers(run, given, owner)]);
-    };
+    if (!hasEngine() || isSkipped || readOwnResources() instanceof Error) return undefined;
+    return () => checkServers(run);
 }

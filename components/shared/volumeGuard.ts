@@ -21,7 +21,8 @@ import { adviseOnLosses, formatConfirmedLoss, formatRefusal } from "../../site/c
 import { findReplacedMachines } from "../../site/change/volumes/machines";
 import { findVolumeRisks, type VolumeRisk } from "../../site/change/volumes/risks";
 import { isFileWork } from "../../site/deployed/record";
-import type { WorkDataPlan } from "../../site/plan/workData";
+import { planWorkData, type WorkDataPlan } from "../../site/plan/workData";
+import type { GuardedRun, RunCheck } from "./guard";
 import { exportOwnState, hasEngine, oncePerRun, readOwnResources } from "./ownState";
 import { findScope, selectResources } from "./scope";
 
@@ -97,7 +98,7 @@ async function checkRemovedMachines({ plan, data }: GuardedSite, present: readon
     await Promise.all(lost.map((one) => pulumi.log.warn(formatDataLoss(one))));
 }
 
-async function checkRun(site: GuardedSite, failed: readonly string[]): Promise<void> {
+async function checkVolumes(site: GuardedSite, failed: readonly string[]): Promise<void> {
     // Lets the program declare the rest.
     await setImmediate();
     const { plan, owner, resources } = site;
@@ -130,31 +131,19 @@ async function checkRun(site: GuardedSite, failed: readonly string[]): Promise<v
     throw new pulumi.RunError(formatRefusal(losses, ...notes, "nothing was changed", fix));
 }
 
-/**
- * Checks the run. No resource may be registered before it resolves.
- *
- * @param failed hosts whose virtual machine has failed, and is therefore replaced
- * @throws {pulumi.RunError} if volumes would be lost without a confirmation
- */
-export type VolumeCheck = (failed: readonly string[]) => Promise<void>;
-
 /** A host with a pending change still has its previous settings. */
 function asApplied(resource: RecordedResource): RecordedResource {
     const applied = findPending(resource.outputs)?.applied;
     return applied === undefined ? resource : { ...resource, inputs: applied };
 }
 
-/** @returns undefined where there is nothing to check */
-export function guardVolumes(
-    plan: SitePlan,
-    data: readonly WorkDataPlan[],
-    owner: pulumi.Resource | undefined,
-): VolumeCheck | undefined {
+export function guardVolumes({ site, plan, owner }: GuardedRun): RunCheck | undefined {
+    const data = planWorkData(site, plan);
     const state = readOwnResources();
     // With nothing to compare, the plugin must still learn of the consents.
     const passConsents =
         hasEngine() && plan.confirm !== undefined
-            ? () => checkRun({ plan, data, owner, resources: [], isUnread: state instanceof Error }, [])
+            ? () => checkVolumes({ plan, data, owner, resources: [], isUnread: state instanceof Error }, [])
             : undefined;
     if (state instanceof Error) {
         if (hasEngine())
@@ -168,6 +157,6 @@ export function guardVolumes(
         isFileWork({ urn }) || !("volumeApps" in inputs) || inputs["cluster"] === plan.cluster;
     const resources = selectResources(findScope(owner), state).filter(isOwn).map(asApplied);
     return resources.some(({ type }) => type.startsWith("mesos:"))
-        ? (failed) => checkRun({ plan, data, owner, resources }, failed)
+        ? (failed) => checkVolumes({ plan, data, owner, resources }, failed)
         : passConsents;
 }

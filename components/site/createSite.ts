@@ -8,16 +8,10 @@ import type { SitePlan } from "../../site";
 import { checkRenames } from "../../site/change/hostRename";
 import { findAbsentHosts, keepMembers, listAssigned, type Membership, withFates } from "../../site/plan/elastic";
 import { routeToScheduler } from "../../site/plan/routes";
-import { planWorkData } from "../../site/plan/workData";
 import { readMembers, reviewMembers } from "../autoscale/members";
 import type { SiteCloud } from "../openstack";
-import { guardHosts } from "../shared/hostGuard";
-import { warnAboutLostWork } from "../shared/lostWork";
 import { hasEngine } from "../shared/ownState";
-import { guardPackages } from "../shared/packageGuard";
-import { guardRemovals } from "../shared/removalGuard";
 import { findScope, type Scope } from "../shared/scope";
-import { guardSecrets } from "../shared/secretGuard";
 import {
     makeError,
     type PlannedSite,
@@ -29,7 +23,7 @@ import {
     type SiteSource,
 } from "../shared/stackFile";
 import { readRecorded, stateOf } from "../shared/stackState";
-import { guardVolumes } from "../shared/volumeGuard";
+import { combineGuards } from "./guards";
 import { checkIdentity } from "./identity";
 import { MissingAddresses } from "./missingAddresses";
 import { notePresentServers } from "./presentServers";
@@ -43,11 +37,7 @@ function completePlans(site: PlannedSite, { hosts, fates }: Membership, { work, 
     return { site, plan: keepMembers(withFates(site.plan, fates), hosts), work, setup: present };
 }
 
-function openCloud(
-    { site, plan }: Plans,
-    layout: Layout,
-    checkVolumes: PreparedSite["checkVolumes"],
-): SiteCloud | undefined {
+function openCloud({ site, plan }: Plans, layout: Layout, checkRun: PreparedSite["checkRun"]): SiteCloud | undefined {
     if (plan.openstack === undefined) return undefined;
     // Loaded only when it is needed: the OpenStack SDK takes most of the time that a program needs to start.
     // oxlint-disable-next-line typescript/no-require-imports
@@ -58,7 +48,7 @@ function openCloud(
         pools: plan.pools,
         marathonBastion: routeToScheduler(site, "marathon").jump?.host,
         recorded: readRecorded(findScope(layout.owner)),
-        checkVolumes,
+        checkRun,
         options: layout.optionsFor("site"),
         given: layout.cloud,
         parentOf: (host) => layout.hosts?.get(host)?.component,
@@ -141,20 +131,19 @@ function registerSite(draft: Plans, given: Layout, source: SiteSource, hosts: Me
         plan: draft.plan,
         setup: draft.setup ?? [],
         recorded: readRecorded(findScope(given.owner)),
+        secrets: site.secrets,
+        owner: layout.owner,
     };
     const renames = site.state.isOutdated === true ? [] : checkRenames(run.plan, run.recorded);
     if (renames.length > 0) throw makeError(site.locate(renames));
     if (run.plan.confirm !== undefined)
         void pulumi.log.debug(encodeFact({ kind: "consents", consents: parseConsents(run.plan.confirm) }));
-    const data = planWorkData(run.site, run.plan);
-    const checkRemovals = guardRemovals(run, layout.owner, guardVolumes(draft.plan, data, layout.owner));
-    const checkPackages = guardPackages(run, layout.owner, warnAboutLostWork(run, layout.owner, checkRemovals));
-    const checkVolumes = guardHosts(run, layout.owner, guardSecrets(run, site.secrets, layout.owner, checkPackages));
-    const cloud = openCloud(draft, layout, checkVolumes);
+    const checkRun = combineGuards(run);
+    const cloud = openCloud(draft, layout, checkRun);
     const register = (plans: Plans): Site => {
         const planWork: PreparedSite["planWork"] = (program, earlier) =>
             rereadWork({ ...source, program }, plans.site, earlier);
-        return notePresentServers(new Site({ ...plans, cloud, checkVolumes, missing, planWork }, layout), layout.owner);
+        return notePresentServers(new Site({ ...plans, cloud, checkRun, missing, planWork }, layout), layout.owner);
     };
     if (cloud === undefined || !isWaiting) return register(draft);
     layout.releaseOwner?.();

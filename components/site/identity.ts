@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { stableText } from "../../definitions/compare";
 import type { RecordedResource } from "../../clients/pulumiState";
-import { nameOf } from "../../provider/urn";
+import { nameOf } from "../../clients/pulumiUrn";
 import type { SitePlan } from "../../site";
 import { SEPARATOR } from "../../site/deployed/record";
 import { listElasticPools } from "../../site/plan/elastic";

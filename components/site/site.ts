@@ -37,7 +37,7 @@ import type { GivenSecrets } from "../shared/stackConfig";
 import type { PlannedSite } from "../shared/stackFile";
 import { readRecorded } from "../shared/stackState";
 import { TeamKeys } from "../shared/teamKeys";
-import type { VolumeCheck } from "../shared/volumeGuard";
+import type { RunCheck } from "../shared/guard";
 import { endpointArgs, type PoolWait, type ProgramResources } from "../shared/work";
 import { createWorkData, type DataLookup } from "../shared/workData";
 import { workloadComponents, type WorkloadOutputs, type WorkloadSite } from "../workload";
@@ -89,7 +89,7 @@ export interface PreparedSite {
     /** Undefined if no host has steps, not even an absent one. */
     readonly setup: readonly HostSetupPlan[] | undefined;
     readonly cloud: SiteCloud | undefined;
-    readonly checkVolumes: VolumeCheck | undefined;
+    readonly checkRun: RunCheck | undefined;
     readonly missing: MissingAddresses;
     /** Plans the work again. @param earlier its warnings are not repeated */
     readonly planWork: (program: ProgramWork, earlier: WorkPlan) => WorkPlan;
@@ -136,7 +136,7 @@ export class Site {
         prepared: PreparedSite,
         private readonly layout: Layout,
     ) {
-        const { site, plan, work, setup, checkVolumes, missing } = prepared;
+        const { site, plan, work, setup, checkRun, missing } = prepared;
         this.given = site.secrets;
         this.plan = plan;
         this.work = work;
@@ -144,7 +144,7 @@ export class Site {
         this.tie = missing.tie;
 
         const machines = createHosts(prepared, layout.hosts);
-        this.gate = checkVolumes && (machines.gate ?? checkVolumes([]));
+        this.gate = checkRun && (machines.gate ?? checkRun([]));
 
         const { options, scoped } = this;
         const recorded = site.state.isOutdated === true ? [] : readRecorded(findScope(layout.owner));

@@ -2,10 +2,10 @@
 import type { OpenStack, Server } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
 import type { RecordedResource } from "../../clients/pulumiState";
+import { nameOf, withoutStack } from "../../clients/pulumiUrn";
 import { firstLine, UserError } from "../../common/errors";
 import { findIdByName } from "../../provider/resources/lookup";
 import { cloudRef } from "../../provider/sdk/cloudRef";
-import { nameOf, withoutStack } from "../../provider/urn";
 import type { ImagePlan, OpenStackPlan } from "../../site/plan/types";
 import { hasPlaceholder } from "../../site/unknownValues";
 import { isReal, listFoundation } from "../../stack/program/targets";

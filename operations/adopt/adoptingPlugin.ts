@@ -12,7 +12,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { CloudRef } from "../../clients/openstack/credentials";
 import type { OpenStack } from "../../clients/openstack/client";
-import { nameOf, typeOf } from "../../provider/urn";
+import { nameOf, typeOf } from "../../clients/pulumiUrn";
 import { decodeProperties } from "../../provider/wire";
 import { findIds } from "./findIds";
 

@@ -1,5 +1,5 @@
 /** What a run of the autoscaler may do: create the resources of the hosts that it adds, and delete those of the hosts that it removes. */
-import { nameOf } from "../../provider/urn";
+import { nameOf } from "../../clients/pulumiUrn";
 import type { SitePlan } from "../../site";
 import { MEMBER_TYPE, type Resize } from "../../site/plan/elastic";
 import type { Step } from "../../stack/preview/steps";

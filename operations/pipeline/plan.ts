@@ -1,7 +1,7 @@
 /** A plan and its id. The comment of a request keeps the id until the deployment, so nothing else has to be stored. */
 import { createHash } from "node:crypto";
+import { nameOf } from "../../clients/pulumiUrn";
 import { formatNames } from "../../common/wording";
-import { nameOf } from "../../provider/urn";
 import { listLeftovers, listPendingCreations } from "../../stack/deploy/interrupted";
 import { preparePulumi } from "../../stack/engine/run";
 import type { StackLocation } from "../../stack/location";

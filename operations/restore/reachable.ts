@@ -1,9 +1,9 @@
 /** Finds the services whose hosts can be reached. A refresh would wait for the others and then fail. */
 import { once } from "node:events";
+import { nameOf } from "../../clients/pulumiUrn";
 import { type Connection, sshAddressOf } from "../../clients/ssh/connection";
 import { dialPort, prepareWays, timeoutVia } from "../../clients/ssh/dial";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
-import { nameOf } from "../../provider/urn";
 import { qualifyName } from "../../site/deployed/record";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec } from "../../site/plan/types";

@@ -1,7 +1,7 @@
 /** Refuses a second resource for the same app, job, quota or service port. Which one the server got would be left to chance. */
+import { nameOf } from "../../clients/pulumiUrn";
 import { listServicePorts } from "../../definitions/marathon/conflicts";
 import { asObject, asString, UNKNOWN } from "../../common/json";
-import { nameOf } from "../urn";
 import type { Properties } from "../wire";
 import { refuseUnless, type ResourceType } from "./resource";
 import { listAddresses } from "./sameWork";

@@ -1,9 +1,9 @@
 /** Keeps a stack from changing or deleting an app or pod that another stack has recorded as its own. */
 import { findOtherOwner, nameOwner, type Owner } from "../../clients/marathon/owners";
+import { projectOf, stackOf } from "../../clients/pulumiUrn";
 import { UserError } from "../../common/errors";
 import { asObject, asString, UNKNOWN } from "../../common/json";
 import { lookUp } from "../../common/lookup";
-import { projectOf, stackOf } from "../urn";
 import type { Properties } from "../wire";
 import { type MarathonDependencies, parseServer } from "./marathonServer";
 import { refuseUnless, type Context, type ResourceType } from "./resource";

@@ -4,6 +4,7 @@ import { type App, classifyChange, keepAssignedPorts } from "../../definitions/m
 import { isResident } from "../../definitions/marathon/defaults";
 import type { OperatorApi } from "../../clients/mesos/client";
 import { listMarathonVolumes, listOrphans } from "../../clients/mesos/orphans";
+import { stackOf } from "../../clients/pulumiUrn";
 import { adviseConsent, type Effect } from "../../common/consent";
 import { UserError } from "../../common/errors";
 import { asObject, asString, formatValue, objectsIn } from "../../common/json";
@@ -11,7 +12,6 @@ import { lookUp } from "../../common/lookup";
 import { listItemVolumes } from "../../site/change/volumes/volumeUse";
 import { allowsRemoval, allowsRemovalAnywhere, hasConsent, isEmptyApp, refuseLoss } from "../gate/consent";
 import { explainOrphanedVolumes } from "../gate/emptyQuorum";
-import { stackOf } from "../urn";
 import { findDifferences, type Properties } from "../wire";
 import { type CheckFailure, checkThat, refuseUnless, type Context, type ResourceType } from "./resource";
 

@@ -1,5 +1,6 @@
 /** The record that `up` leaves of each site, in whatever form it is declared, and the site's part of a state. */
 import type { RecordedResource } from "../../clients/pulumiState";
+import { nameOf } from "../../clients/pulumiUrn";
 import { asObject, asString, isObject } from "../../common/json";
 import { operatorPrincipal, principalSecret } from "../plan/principals";
 
@@ -28,8 +29,6 @@ export const qualifyName = (site: string | undefined, name: string): string =>
 /** The name of a value in the stack's configuration that only one site uses. */
 export const ownConfigKey = (site: string | undefined, name: string): string =>
     site === undefined ? name : `${site}.${name}`;
-
-export const nameOf = (urn: string): string => urn.slice(urn.lastIndexOf("::") + 2);
 
 export const listSiteNames = (resources: readonly Pick<RecordedResource, "type" | "urn">[]): string[] =>
     resources

@@ -5,12 +5,18 @@
  * replaces the marks with the results. After a kill they remain, so any later run reads these resources before it compares. The plugin
  * refuses every step that has no mark.
  */
+import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { findPulumiProject, stackFileOf } from "../../clients/pulumiProject";
 import type { ExportedState, RecordedResource } from "../../clients/pulumiState";
 import { asObject, asString } from "../../common/json";
+import { listTree } from "../../common/listTree";
 import type { BulkRun } from "../../common/runContext";
 import { digestUrn } from "../../provider/bulkRun";
 import { INTENDED, isIntended } from "../../provider/intended";
 import { addReason } from "../../provider/unfinishedReason";
+import { loadStack } from "../../site/load";
+import type { StackCommands } from "../engine/stackCommands";
 import type { Step } from "../preview/steps";
 import { editResources } from "../stateEdit";
 import { canMark, findDonors, isApp, isGroup, recordIntention } from "./bulkWork";
@@ -66,6 +72,22 @@ const existsOnlyInState = ({ custom, type }: Pick<RecordedResource, "custom" | "
 export const isLargeSite = ({ resources }: ExportedState): boolean =>
     resources.filter(isApp).length >= LARGE_STACK_APPS ||
     new Set(resources.filter(isNumerous).map(({ inputs }) => inputs?.["host"])).size >= LARGE_SITE_HOSTS;
+
+/** Only a preview can tell how many apps there are, but a stack with so many files is worth one. */
+export function declaresManyApps({ folder, name }: StackCommands): boolean {
+    const project = findPulumiProject(folder);
+    const file = project && stackFileOf(project, name);
+    try {
+        // Large stack files take a while to load.
+        if (file === undefined || !readFileSync(file, "utf8").includes("apps")) return false;
+        const { apps } = asObject(loadStack(file).config);
+        const folders = Array.isArray(apps) ? apps.map(asString) : [];
+        return folders.flatMap((one) => listTree(resolve(folder, one))).length >= LARGE_STACK_APPS;
+    } catch {
+        // The program reports it.
+        return false;
+    }
+}
 
 /** Whether a refresh would find all that the step does. It looks only at the files and units that the state names. */
 function isObservable({ paths, after }: Step, { inputs = {} }: RecordedResource): boolean {

@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { RecordedResource } from "../../clients/pulumiState";
+import { nameOf, typeOf } from "../../clients/pulumiUrn";
 import { groupBy } from "../../common/groupBy";
 import { formatNames } from "../../common/wording";
 import { isIntended } from "../../provider/intended";
 import { findPending } from "../../provider/pending";
-import { nameOf, typeOf } from "../../provider/urn";
 import { type EngineEvent, parseEvents } from "../preview/events";
 
 type Resources = ReadonlyMap<string, RecordedResource>;

@@ -88,8 +88,8 @@ async function deployOnStack(
     await options.admit?.(location, stack);
     const { staleCheckout = deployment.isApproved || !deployment.isInteractive ? "protect" : "ask" } = options;
     const display = wantsOwnDisplay(deployment) ? await options.createDisplay?.(location) : undefined;
-    return deploy({ ...options, location, stack, verb, staleCheckout }, (isLockLost) =>
-        runUp(deployment, { ...options, stack, run, display, isLockLost }),
+    return deploy({ ...options, location, stack, verb, staleCheckout }, (isLockLost, isRecorded) =>
+        runUp(deployment, { ...options, stack, run, display, isLockLost, isRecorded }),
     );
 }
 

@@ -22,7 +22,7 @@ import { holdLock } from "../lock/hold";
 import { findLockHosts } from "../lock/hosts";
 import { askLine, isInTerminal } from "../passphrase";
 import { PulumiStack, type StackState } from "../pulumiStack";
-import { compareCheckout } from "./lastDeployment";
+import { compareCheckout, type Comparison } from "./lastDeployment";
 import { findRestartFile, restartMetronomes } from "./restartMetronome";
 
 /** A deployment that has ended. */
@@ -77,18 +77,31 @@ function checkVariable(): void {
         );
 }
 
-/** Says what was deployed last. @throws {DeploymentRefused} if the run must not go on with this checkout */
+/**
+ * Says what was deployed last.
+ *
+ * @returns whether that was this checkout
+ * @throws {DeploymentRefused} if the run must not go on with this checkout
+ */
 export async function checkCheckout(
     location: StackLocation,
     stack: PulumiStack,
     mode: DeployRequest["staleCheckout"],
-): Promise<void> {
+): Promise<boolean> {
     const last = mode === "ignore" ? undefined : await stack.findLastDeployment();
     if (last instanceof Error) warn(`this checkout was not compared with the last deployment: ${firstLine(last)}`);
-    if (last === undefined || last instanceof Error) return;
-    const { isStale, lacksCommit, undoesOthers, text } = await compareCheckout(last, location);
-    process.stderr.write(`${wrapLines(text, process.stderr)}\n`);
-    if (!isStale || mode === "warn") return;
+    if (last === undefined || last instanceof Error) return false;
+    const comparison = await compareCheckout(last, location);
+    process.stderr.write(`${wrapLines(comparison.text, process.stderr)}\n`);
+    if (comparison.isStale && mode !== "warn") await admitStaleCheckout(location, comparison, mode);
+    return comparison.isRecorded === true;
+}
+
+async function admitStaleCheckout(
+    location: StackLocation,
+    { lacksCommit, undoesOthers }: Comparison,
+    mode: DeployRequest["staleCheckout"],
+): Promise<void> {
     const site = { cluster: readDeclaration(location, "cluster"), confirm: readDeclaration(location, "confirm") };
     const asks = mode !== "protect" && isInTerminal();
     if ((mode === "refuse" || !asks) && confirms(site, "rollback", "checkout")) return;
@@ -115,13 +128,14 @@ async function backUpState({ location, backUp }: DeployRequest, stack: PulumiSta
  * Takes the site's lock, compares the checkout, passes the consents on, runs the work, and backs up the state. A run that fails is
  * backed up too, because hosts may have its new secrets.
  *
- * @param work runs the engine. `PulumiStack` removes the state's lock of a killed run, and `runUp` finishes what that run has begun
+ * @param work runs the engine. `PulumiStack` removes the state's lock of a killed run, and `runUp` finishes what that run has begun.
+ * `isRecorded` says whether the last deployment was one of this checkout
  * @throws {SiteLocked} when another command has the lock
  * @throws {DeploymentRefused} before the work
  */
 export async function deploy<T extends Outcome>(
     request: DeployRequest,
-    work: (isLockLost: () => boolean) => Promise<T>,
+    work: (isLockLost: () => boolean, isRecorded: boolean) => Promise<T>,
 ): Promise<T> {
     const { location, verb, isRoutine = false, stack = new PulumiStack(location.folder, location.stack) } = request;
     // The command tree locks a verb from its start.
@@ -130,7 +144,7 @@ export async function deploy<T extends Outcome>(
         return holdLock(hosts, createHolder(verb, isRoutine), () => deploy(request, work), isRoutine ? 0 : undefined);
     }
     checkVariable();
-    await checkCheckout(location, stack, request.staleCheckout);
+    const isRecorded = await checkCheckout(location, stack, request.staleCheckout);
     const restartFile = findRestartFile(location);
     updateRunContext({
         restartFile,
@@ -141,7 +155,7 @@ export async function deploy<T extends Outcome>(
     process.on(ABORT_SIGNAL, noteLoss);
     let outcome: T | undefined;
     try {
-        outcome = await work(() => lock.isLost);
+        outcome = await work(() => lock.isLost, isRecorded);
         return outcome;
     } finally {
         process.off(ABORT_SIGNAL, noteLoss);

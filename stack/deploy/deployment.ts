@@ -16,6 +16,8 @@ export interface UpRequest extends RunScope {
     readonly skipsPreview: boolean;
     readonly printsJson: boolean;
     readonly hasEventLog: boolean;
+    /** The user wants an entry in the history. */
+    readonly hasMessage: boolean;
     /** Without its approvals, `preview` accepts the same options, and they select no resources. */
     readonly isPlain: boolean;
 }
@@ -42,6 +44,7 @@ export function parseUp(args: readonly string[], given: EngineArguments): UpRequ
         skipsPreview,
         printsJson: hasFlag(given, "--json", "j"),
         hasEventLog: given.options.some((option) => option.startsWith("--event-log")),
+        hasMessage: given.options.some((option) => /^(-m|--message)/.test(option)),
         isPlain:
             !hasOptionVariables() &&
             given.options.every((option) => APPROVALS.includes(option) || SHARED_OPTION.test(option)),
@@ -84,6 +87,7 @@ export function createDeployment(selection: Selection = {}, options: readonly st
         skipsPreview: true,
         printsJson: false,
         hasEventLog: false,
+        hasMessage: false,
         isPlain: !isTargeted && options.length === 0 && !hasOptionVariables(),
     };
 }

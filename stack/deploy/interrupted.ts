@@ -1,12 +1,12 @@
 /** What a killed run has begun. The engine forgets its updates, and warns of its creations for ever without removing anything. */
 import { addResources, type ExportedState, parseState, type RecordedResource } from "../../clients/pulumiState";
+import { nameOf } from "../../clients/pulumiUrn";
 import { consentTo, readRunConsents } from "../../common/consent";
 import { asObject, asString } from "../../common/json";
 import type { ProcessResult } from "../../common/process";
 import type { RunContext } from "../../common/runContext";
 import { warn } from "../../common/warn";
 import { formatNames } from "../../common/wording";
-import { nameOf } from "../../provider/urn";
 import { says } from "../engine/formats";
 import { DEPLOYMENT_SEC, type StackCommands, type StackState, UNATTENDED } from "../engine/stackCommands";
 import type { RunScope } from "./deployment";

@@ -25,6 +25,8 @@ export interface Comparison {
     readonly lacksCommit?: boolean;
     /** The deployment that it may undo came from another user or folder. @default false */
     readonly undoesOthers?: boolean;
+    /** The last deployment has succeeded, with this commit and these settings. @default false */
+    readonly isRecorded?: boolean;
     readonly text: string;
 }
 
@@ -170,5 +172,11 @@ export async function compareCheckout(last: Update, { folder, file }: Checkout):
             "the last deployment was made from uncommitted files in another folder, so this run may undo it",
             "get those files first, or look for changes in the preview that are not yours",
         );
-    return { isStale: false, text: summary };
+    // Once uncommitted changes are gone, the history must say so: until then, other checkouts count as stale.
+    const isRecorded =
+        last.result === "succeeded" &&
+        commit === (await runGit(folder, "rev-parse", "--verify", "HEAD")) &&
+        (dirty !== "true" || (await runGit(folder, "status", "--porcelain")) !== "") &&
+        compareSettings(last, file).length === 0;
+    return { isStale: false, isRecorded, text: summary };
 }

@@ -61,6 +61,8 @@ export interface ForegroundOptions {
     readonly keepsErrors?: boolean;
     /** Shows nothing, and returns the error messages. @default false */
     readonly isSilent?: boolean;
+    /** Lines of the standard error that contain this text are left out. @default - all are shown */
+    readonly hiddenText?: string | undefined;
     /** An open file, which the engine gets as /dev/fd/3. */
     readonly file?: number;
 }
@@ -162,16 +164,19 @@ export function measureState(stack: CommandStack): number {
 function runInForeground(
     engine: PreparedEngine,
     args: readonly string[],
-    { env, keepsErrors, isSilent = false, file }: ForegroundOptions = {},
+    { env, keepsErrors, isSilent = false, hiddenText, file }: ForegroundOptions = {},
 ): Promise<ForegroundResult> {
+    const readsErrors = isSilent || keepsErrors === true || hiddenText !== undefined;
     const child = spawn(engine.pulumi, args, {
-        stdio: ["inherit", isSilent ? "ignore" : "inherit", isSilent || keepsErrors ? "pipe" : "inherit", file],
+        stdio: ["inherit", isSilent ? "ignore" : "inherit", readsErrors ? "pipe" : "inherit", file],
         env: { ...engine.env, ...env },
     });
     const stopForwarding = forwardSignals(child);
     endOnAbort(child, "SIGKILL");
     let stderr = "";
-    child.stderr?.setEncoding("utf8").on("data", (text: string) => {
+    child.stderr?.setEncoding("utf8").on("data", (written: string) => {
+        const lines = written.split(/^/m);
+        const text = lines.filter((line) => hiddenText === undefined || !line.includes(hiddenText)).join("");
         stderr = (stderr + text).slice(-20_000);
         if (!isSilent) process.stderr.write(text);
     });

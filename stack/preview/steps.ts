@@ -1,10 +1,10 @@
 /** Reads a preview from the engine's events: what happens to each resource, and the provider's messages and facts about it. */
+import { nameOf, stackOf } from "../../clients/pulumiUrn";
 import { groupBy } from "../../common/groupBy";
 import { asObject } from "../../common/json";
 import type { LoggedFact } from "../../provider/facts";
 import { findPending } from "../../provider/pending";
 import { splitRecorded } from "../../provider/unfinishedReason";
-import { nameOf, stackOf } from "../../provider/urn";
 import type { Selection } from "../deploy/deployment";
 import {
     type Diagnostic,

@@ -1,6 +1,6 @@
 /** The resources of a program that must exist before its site's hosts can be reached. */
 import type { RecordedResource } from "../../clients/pulumiState";
-import { withoutStack } from "../../provider/urn";
+import { withoutStack } from "../../clients/pulumiUrn";
 import { isPartOfSite, qualifyName, selectSiteResources } from "../../site/deployed/record";
 import type { RecordedSite } from "../location";
 

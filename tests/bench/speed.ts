@@ -67,6 +67,8 @@ async function deployLab(commit: Commit, release: Commit, marathonUrl: string) {
         return up(expected);
     }
     await changeApp(/ created/);
+    // The second run records that the quorums have served.
+    await changeApp();
     return { changeApp, keep: () => up(/^(?![^]* updated)[^]* unchanged/) };
 }
 
@@ -136,7 +138,11 @@ function checkProductions({ projectDir: root }: Commit, count: number): () => Pr
     const path = [...SITE, "workloads", "productions"];
     const model = (stack.getIn([...path, "minimum-bias"]) as { toJSON(): { upload: string } }).toJSON();
     for (let index = 1; index <= count; index++) {
-        const own = { dir: `/build/productions/p${index}`, seed: 1 + index * 10_000, upload: model.upload + index };
+        const own = {
+            dir: `/build/productions/p${index}`,
+            seed: 1 + index * 10_000,
+            upload: `${model.upload}${index}`,
+        };
         stack.setIn([...path, `p${index}`], { ...structuredClone(model), ...own });
     }
     for (const name of ["prod", "Pulumi.yaml"]) cpSync(join(root, name), join(cwd, name), { recursive: true });

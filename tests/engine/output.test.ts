@@ -39,3 +39,13 @@ test("progress is shown as it happens, only warnings stay under Diagnostics, and
     expect(text).not.toMatch(/warning: warning|Outputs:/);
     expect(text).toMatch(/\nChanges:\n {4}\d+ created: .*\n$/);
 });
+
+test("a run ends after its preview only if there is nothing to do", () => {
+    stack.writeDefinition("apps/web.json", { id: "/web", cmd: "serve more", cpus: 0.1, mem: 32 });
+    expect(stack.tool("up", "--yes").stdout).toMatch(/1 to update.*\nChanges:\n {4}1 updated: web\n$/s);
+    const state = stack.readState();
+    const { status, stdout, stderr } = stack.tool("up", "--yes");
+    expect(stdout).toMatch(/^Previewing update.*\d+ unchanged\s+Nothing to update\.\n$/s);
+    expect(stderr).not.toContain("--plan");
+    expect([status, stack.readState()]).toEqual([0, state]);
+});

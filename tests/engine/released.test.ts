@@ -6,10 +6,10 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, write
 import { join } from "node:path";
 import { decryptWith } from "../../clients/age";
 import { parseExport } from "../../clients/pulumiState";
+import { nameOf } from "../../clients/pulumiUrn";
 import { asObject } from "../../common/json";
 import { readNodes } from "../../operations/rescue/archive";
 import { version } from "../../package.json";
-import { nameOf } from "../../provider/urn";
 import { listDeployedServices } from "../../site/upgrade/deployed";
 import { addArguments, addLines, readChoices } from "../support/keepingLines";
 import { Stack } from "./stack";

@@ -14,7 +14,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parse, stringify } from "yaml";
-import { nameOf } from "../../provider/urn";
+import { nameOf } from "../../clients/pulumiUrn";
 import { memoryEnv } from "../../stack/engine/checkpoints";
 import { applyChanges } from "../support/changes";
 import { shared } from "./shared";

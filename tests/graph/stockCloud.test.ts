@@ -1,7 +1,7 @@
 /** A site in a cloud that assigns the addresses, and whose key pairs belong to users. */
+import { nameOf } from "../../clients/pulumiUrn";
 import { UNKNOWN } from "../../common/json";
 import { updateRunContext } from "../../common/runContext";
-import { nameOf } from "../../provider/urn";
 import { findRecordedHosts } from "../../site/plan/elastic";
 import { hasPlaceholder } from "../../site/unknownValues";
 import { Engine } from "./gate/engine";

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { gunzipSync } from "node:zlib";
 import { parseExport } from "../../clients/pulumiState";
+import { nameOf } from "../../clients/pulumiUrn";
 import { asString } from "../../common/json";
-import { nameOf } from "../../provider/urn";
 import { Command, type Outcome } from "../engine/command";
 import { FakeForge } from "../fakes/forge";
 

@@ -1,7 +1,7 @@
 /** What a reviewer must not overlook, worst first. */
+import { nameOf } from "../../../clients/pulumiUrn";
 import { groupBy } from "../../../common/groupBy";
 import { formatNames } from "../../../common/wording";
-import { nameOf } from "../../../provider/urn";
 import { failureSummary, type Preview } from "../../../stack/preview/steps";
 import { backupProblems } from "../../backup/status";
 import { type Changes, type Danger, dangerKinds } from "./danger";

@@ -1,10 +1,10 @@
 /** Dangers for virtual machines, volumes, secrets, apps and capacity. */
+import { nameOf } from "../../../clients/pulumiUrn";
 import { groupBy } from "../../../common/groupBy";
 import { asObject } from "../../../common/json";
 import { formatCount, formatNames, toGiB } from "../../../common/wording";
 import { findRollback } from "../../../provider/rolledBack";
 import { splitRecorded } from "../../../provider/unfinishedReason";
-import { nameOf } from "../../../provider/urn";
 import { describeSecretRenewal } from "../../../site/change/secretChange";
 import { describeMisfit } from "../../../site/deployed/headroom";
 import type { Step } from "../../../stack/preview/steps";

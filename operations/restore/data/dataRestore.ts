@@ -1,10 +1,10 @@
 /** Puts `backup.data` in place before its apps start: directories before their agents, volumes before Marathon knows them. */
 import { type App, factsFromFlags, normalizeApp, normalizePod } from "../../../definitions/marathon";
 import type { InstanceRecord } from "../../../clients/marathon/storage/instances";
+import { nameOf } from "../../../clients/pulumiUrn";
 import type { NodeTree } from "../../../clients/zookeeper/tree";
 import { firstLine, UserError } from "../../../common/errors";
 import { formatCount, formatNames } from "../../../common/wording";
-import { nameOf } from "../../../provider/urn";
 import type { HostSpec } from "../../../site/plan/types";
 import type { WorkPlan } from "../../../site/plan/work";
 import { listItems } from "../../../stack/declaredWork";

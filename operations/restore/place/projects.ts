@@ -1,9 +1,9 @@
 /** Compares the OpenStack projects in a state with the declared ones. Only the declared ones are asked. */
 import { isPresent } from "../../../clients/openstack/client";
 import type { RecordedResource } from "../../../clients/pulumiState";
+import { nameOf, withoutStack } from "../../../clients/pulumiUrn";
 import { asObject, asString } from "../../../common/json";
 import { cloudRef } from "../../../provider/sdk/cloudRef";
-import { nameOf, withoutStack } from "../../../provider/urn";
 import { readMachines } from "../../../site/deployed/machines";
 import { localName, readPlace } from "../../../site/deployed/place";
 import { selectSiteResources } from "../../../site/deployed/record";

@@ -1,9 +1,9 @@
 /** What a rehearsal takes from the original, and how it keeps away from the rest. */
 import { shortStackName } from "../../../clients/pulumiProject";
 import type { RecordedResource } from "../../../clients/pulumiState";
+import { withoutStack } from "../../../clients/pulumiUrn";
 import { nodesBelow, readTree } from "../../../clients/zookeeper/tree";
 import { omitKeys } from "../../../common/json";
-import { withoutStack } from "../../../provider/urn";
 import { MOVED } from "../../../site/deployed/place";
 import { qualifyName, selectSiteResources, SITE_RECORD } from "../../../site/deployed/record";
 import { isWork, recordedId } from "../../../site/deployed/state";

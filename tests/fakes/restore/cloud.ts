@@ -2,8 +2,8 @@
 import type { OpenStack } from "../../../clients/openstack/client";
 import type { CloudRef } from "../../../clients/openstack/credentials";
 import type { RecordedResource } from "../../../clients/pulumiState";
+import { nameOf } from "../../../clients/pulumiUrn";
 import { UserError } from "../../../common/errors";
-import { nameOf } from "../../../provider/urn";
 import type { SitePlan } from "../../../site/plan/types";
 import { connectOpenStack, createProject } from "../openstack";
 import type { FaultyNetwork } from "./network";

@@ -1,7 +1,7 @@
 /** The engine and its state, for a {@link FakeSite}. Like the real one, it repairs only what a refresh has shown to be broken. */
 import { parseExport, type RecordedResource } from "../../../clients/pulumiState";
+import { nameOf } from "../../../clients/pulumiUrn";
 import { asObject, asString, type JsonObject } from "../../../common/json";
-import { nameOf } from "../../../provider/urn";
 import { listServices } from "../../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../../site/plan/types";
 import { resourcePrefix } from "../../../site/serviceKinds";

@@ -4,12 +4,12 @@
  */
 import type { RegisterResourceRequest } from "@pulumi/pulumi/proto/resource_pb";
 import type { RecordedResource } from "../../../clients/pulumiState";
+import { nameOf } from "../../../clients/pulumiUrn";
 import { UserError } from "../../../common/errors";
 import { UNKNOWN } from "../../../common/json";
 import type { Fact } from "../../../provider/facts";
 import { type Context, InitError, type State } from "../../../provider/resources/resource";
 import { decodeStruct } from "../../../provider/structs";
-import { nameOf } from "../../../provider/urn";
 import type { Properties } from "../../../provider/wire";
 import type { Plugins } from "./plugins";
 

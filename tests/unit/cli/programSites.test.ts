@@ -1,8 +1,8 @@
 /** What verbs make of the resources of a program with several sites. */
 import { factsFromFlags } from "../../../definitions/marathon";
 import type { RecordedResource } from "../../../clients/pulumiState";
+import { nameOf, typeOf } from "../../../clients/pulumiUrn";
 import { describeBareSite } from "../../../operations/rescue/programSites";
-import { nameOf, typeOf } from "../../../provider/urn";
 import { listSiteRecords, SECRETS_TYPE, selectSiteResources } from "../../../site/deployed/record";
 import { findDifferences } from "../../../stack/declaredWork";
 import { listFoundation, listMachineTargets } from "../../../stack/program/targets";

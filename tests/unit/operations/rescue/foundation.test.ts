@@ -1,4 +1,5 @@
 /** Restore and adopt on a site that is built on a program's own resources. */
+import { typeOf } from "../../../../clients/pulumiUrn";
 import { AdoptingPlugin } from "../../../../operations/adopt/adoptingPlugin";
 import { adoptMachines } from "../../../../operations/adopt/adoptMachines";
 import { surveyMachines } from "../../../../operations/restore/cloud/recoverMachines";
@@ -6,7 +7,6 @@ import { describeBareSite } from "../../../../operations/rescue/programSites";
 import { Progress } from "../../../../operations/rescue/progress";
 import { findSilentHosts } from "../../../../operations/restore/reachable";
 import { addMembers } from "../../../../operations/rescue/site";
-import { typeOf } from "../../../../provider/urn";
 import type { SiteStack } from "../../../../stack/siteStack";
 import { requirePlan } from "../../../../stack/location";
 import { smallSite } from "../../site/sites";

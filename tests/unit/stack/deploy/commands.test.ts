@@ -48,7 +48,7 @@ beforeEach(() => {
     jest.mocked(isInTerminal).mockReturnValue(false);
     jest.mocked(checkDestroy).mockResolvedValue();
     jest.mocked(runUp).mockResolvedValue({ code: 3, stderr: "of up", hasSucceeded: false });
-    jest.mocked(deploy).mockImplementation((_, work) => work(() => isLockLost));
+    jest.mocked(deploy).mockImplementation((_, work) => work(() => isLockLost, false));
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 

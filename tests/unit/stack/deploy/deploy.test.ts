@@ -38,9 +38,9 @@ const note = (step: string) => () => Promise.resolve(void steps.push(step));
 const declare = (site: object): void =>
     writeFileSync(location.file, JSON.stringify({ config: { "pulumi-mesos:site": { cluster: "c", ...site } } }));
 const run = (request: Partial<DeployRequest> = {}, work: Parameters<typeof deploy>[1] = succeed) =>
-    deploy({ location, stack, verb: "up", staleCheckout: "refuse", backUp, ...request }, (isLockLost) => {
+    deploy({ location, stack, verb: "up", staleCheckout: "refuse", backUp, ...request }, (...args) => {
         steps.push("work");
-        return work(isLockLost);
+        return work(...args);
     });
 
 function succeed() {

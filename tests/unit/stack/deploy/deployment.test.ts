@@ -23,15 +23,17 @@ const PLAIN = {
     skipsPreview: false,
     printsJson: false,
     hasEventLog: false,
+    hasMessage: false,
     isPlain: true,
 };
 
 test.each<[string[], Partial<UpRequest>]>([
-    [["-s prod", "--stack=prod", "-C . -m text -p=4 --diff", "--suppress-outputs", "--color never"], {}],
+    [["-s prod", "--stack=prod", "-C . -p=4 --diff", "--suppress-outputs", "--color never"], {}],
     [["--policy-pack p --policy-pack-config c"], {}],
     [["--yes", "-y"], { isApproved: true }],
     [["--skip-preview", "-f"], { isApproved: true, skipsPreview: true }],
     [["--refresh", "-r"], { isRefreshed: true }],
+    [["-m text", "--message=text"], { hasMessage: true }],
     [["--non-interactive"], { isInteractive: false }],
     [["--json", "-j"], { printsJson: true, isPlain: false }],
     [["--diff --event-log=file"], { hasEventLog: true, isPlain: false }],

@@ -53,8 +53,25 @@ const deployed = (head: string, more: Partial<Update> = {}): Update => ({
 test("a checkout that contains the commit is only told who has deployed it", async () => {
     expect(await compareCheckout(deployed(first), checkout)).toEqual({
         isStale: false,
+        isRecorded: false,
         text: `last deployed at 2030-01-01T00:00:00.000Z by ann@laptop in /srv/site: commit ${first.slice(0, 8)} of Ann`,
     });
+});
+
+test("the history has this checkout only after a successful run with its commit and settings", async () => {
+    const config = { "pulumi-mesos:site": { objectValue: { cluster: "a", vars: { greeting: "hi" } } } };
+    const isRecorded = async (last: Update) => (await compareCheckout(last, checkout)).isRecorded;
+    const dirty = deployed(second, {
+        config,
+        message: await composeMessage(folder),
+        environment: { "git.head": second, "git.dirty": "true" },
+    });
+    expect(await isRecorded(deployed(second, { config }))).toBe(true);
+    for (const last of [deployed(first, { config }), deployed(second), deployed(second, { config, result: "failed" })])
+        expect(await isRecorded(last)).toBe(false);
+    expect(await isRecorded(dirty)).toBe(false);
+    writeFileSync(join(folder, "job.json"), "[]");
+    expect(await isRecorded(dirty).finally(() => git("checkout", "-q", "job.json"))).toBe(true);
 });
 
 test("a run that failed is not called deployed", async () => {
@@ -81,6 +98,7 @@ test("files outside Git are known only to the folder that has deployed them", as
     const unsigned = deployed("", { message: "By hand", environment: null });
     expect(await compareCheckout(unsigned, checkout)).toEqual({
         isStale: false,
+        isRecorded: false,
         text: "last deployed at 2030-01-01T00:00:00.000Z: files outside Git",
     });
     const own = deployed("", { message: await composeMessage(folder) });

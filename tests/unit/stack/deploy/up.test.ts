@@ -1,17 +1,23 @@
 /** The engine's commands for a user's `up`, in their order: recovery, preview, question, marks, update, clean-up. */
-import { fstatSync, writeSync } from "node:fs";
+import { existsSync, fstatSync, mkdtempSync, rmSync, writeFileSync, writeSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { parseExport, type PendingOperation, type RecordedResource } from "../../../../clients/pulumiState";
+import { encodeFact } from "../../../../provider/facts";
 import { parseUp } from "../../../../stack/deploy/deployment";
 import type { UpDisplay } from "../../../../stack/deploy/display";
 import { runUp } from "../../../../stack/deploy/up";
+import { previewsAllSteps } from "../../../../stack/deploy/upPreview";
 import { readArguments } from "../../../../stack/engine/arguments";
 import type { ForegroundOptions } from "../../../../stack/engine/run";
 import { DEPLOYMENT_SEC } from "../../../../stack/engine/stackCommands";
 import { askLine, isInTerminal } from "../../../../stack/passphrase";
 import type { EngineEvent } from "../../../../stack/preview/events";
+import { runsPackageProgram } from "../../../../stack/program/packageProgram";
 import { appOf, begin, captureOutput, contextIn, LOCKED, resourceOf, scriptEngine } from "./engine";
 
 jest.mock("../../../../stack/passphrase");
+jest.mock("../../../../stack/program/packageProgram");
 jest.mock("../../../../stack/deploy/lastDeployment", () => ({ composeMessage: () => "text" }));
 
 const written = captureOutput();
@@ -46,12 +52,12 @@ function open(resources: RecordedResource[] = [web], pending?: PendingOperation[
     const engine = scriptEngine(resources, pending);
     /** By command: the events that it logs, and what happens while it runs. */
     const events: Record<string, EngineEvent[]> = {};
-    const during: Record<string, (file: number) => unknown> = {};
+    const during: Record<string, (file: number, args: readonly string[]) => unknown> = {};
     async function run(args: readonly string[], options: ForegroundOptions = {}) {
         const [name = ""] = args;
         const { file } = options;
         if (file !== undefined) for (const event of events[name] ?? []) writeSync(file, `${JSON.stringify(event)}\n`);
-        await during[name]?.(file ?? -1);
+        await during[name]?.(file ?? -1, args);
         return engine.answer(args, options);
     }
     const up = (line: string, more: Partial<Parameters<typeof runUp>[1]> = {}) =>
@@ -115,6 +121,96 @@ describe("a small site with the engine's own display", () => {
         during["up"] = () => errors.set("export", "denied");
         expect(await up("up")).toEqual({ code: 0, stderr: "", hasSucceeded: true, state: undefined });
         expect(written.output).toBe("");
+    });
+});
+
+describe("a checkout that was deployed last", () => {
+    const SAME = { steps: ["same"], goal: { inputDiff: {}, outputDiff: {} } };
+    const withGoal = (goal: object) => ({ [web.urn]: { ...SAME, goal: { ...SAME.goal, ...goal } } });
+    const factEvent = (kind: "pending" | "uncheckedCloud"): EngineEvent => ({
+        diagnosticEvent: { severity: "debug", message: encodeFact({ kind }) },
+    });
+    let planFile = "";
+
+    function openRecorded(resourcePlans: object = { [web.urn]: SAME }, pending?: PendingOperation[]) {
+        jest.mocked(runsPackageProgram).mockReturnValue(true);
+        const site = open([web], pending);
+        site.events["preview"] = [step("same", web)];
+        site.during["preview"] = (_, args) => {
+            planFile = args.find((arg) => arg.startsWith("--save-plan="))?.split("=")[1] ?? "";
+            writeFileSync(planFile, JSON.stringify({ resourcePlans }));
+        };
+        return { ...site, up: (line = "up --yes") => site.up(line, { isRecorded: true }) };
+    }
+
+    test("gets no update if that would record the same state", async () => {
+        const { up, listNames } = openRecorded();
+        expect(await up()).toMatchObject({ code: 0, hasSucceeded: true, state: { resources: [web] } });
+        expect([listNames(), written.output, existsSync(planFile)]).toEqual([
+            ["preview"],
+            "Nothing to update.\n",
+            false,
+        ]);
+    });
+
+    test.each<[string, object]>([
+        ["a step", { [web.urn]: { ...SAME, steps: ["update"] } }],
+        ["a further resource", { [web.urn]: SAME, [db.urn]: SAME }],
+        ["a new name", { [db.urn]: SAME }],
+        ["an input", withGoal({ inputDiff: { updates: { server: {} } } })],
+        ["an output", withGoal({ outputDiff: { deletes: ["siteRecord"] } })],
+        ["a dependency", withGoal({ dependencies: [db.urn] })],
+        ["the source of an input", withGoal({ propertyDependencies: { server: [db.urn] } })],
+        ["a protection", withGoal({ protect: true })],
+        ["a provider", withGoal({ provider: "other" })],
+    ])("is updated if the plan has %s", async (_, plans) => {
+        const { up, listNames, lineOf } = openRecorded(plans);
+        await up();
+        expect([listNames(), lineOf("up")]).toEqual([["preview", "up"], expect.stringContaining("--skip-preview")]);
+    });
+
+    test.each<[string, EngineEvent]>([
+        ["a removal that waits for its host", factEvent("pending")],
+        ["a cloud that has not answered", factEvent("uncheckedCloud")],
+        [
+            "a hand-over",
+            { resourcePreEvent: { metadata: { op: "same", ...web, old: web, new: { ...web, retainOnDelete: true } } } },
+        ],
+    ])("is updated for %s", async (_, event) => {
+        const { up, events, listNames } = openRecorded();
+        events["preview"]?.push(event);
+        await up();
+        expect(listNames()).toEqual(["preview", "up"]);
+    });
+
+    test("is updated after a killed run", async () => {
+        const { up, listNames } = openRecorded(undefined, begin("creating", db));
+        await up();
+        expect(listNames()).toEqual(["preview", "up", "import", "destroy"]);
+    });
+
+    test.each(["--refresh", "--message=audit", "--skip-preview", "--json"])(
+        "is left to the engine with %s",
+        async (option) => {
+            const { up, listNames } = openRecorded();
+            await up(`up --yes ${option}`);
+            expect(listNames()).toEqual(["up"]);
+        },
+    );
+
+    test.each([
+        ["new MesosSite()", true],
+        ["if (!pulumi.runtime.isDryRun()) announce();", false],
+        ['import { announce } from "our-library";', false],
+    ])("a preview of the program `%s` shows all steps: %p", (code, expected) => {
+        jest.mocked(runsPackageProgram).mockReturnValue(false);
+        const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-program-"));
+        writeFileSync(join(folder, "index.ts"), code);
+        const withoutPackage = previewsAllSteps(folder);
+        writeFileSync(join(folder, "package.json"), "{}");
+        const withPackage = previewsAllSteps(folder);
+        rmSync(folder, { recursive: true });
+        expect([withoutPackage, withPackage]).toEqual([false, expected]);
     });
 });
 
