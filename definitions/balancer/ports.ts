@@ -1,6 +1,7 @@
 /** The ports of an app that can be served. */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import type { JsonObject } from "../../common/json";
 import type { Labels } from "./labelReader";
+import { type AppHealthCheck, parseApp, type ParsedApp, type PortMapping } from "../marathon/parsed";
 
 export interface CheckOptions {
     readonly timeoutSec: number;
@@ -22,41 +23,39 @@ export interface LabelledApp {
 }
 
 /** The port mappings of an app; none in the host's network. */
-export function portMappingsOf({ container }: JsonObject): JsonObject[] {
-    const { portMappings, docker } = asObject(container);
-    return objectsIn(portMappings ?? asObject(docker)["portMappings"]);
+export function portMappingsOf(app: JsonObject): PortMapping[] {
+    const { portMappings, docker } = parseApp(app).container ?? {};
+    return portMappings ?? docker?.portMappings ?? [];
 }
 
-function readServicePorts(app: JsonObject): number[] {
+function readServicePorts(app: ParsedApp): number[] {
     const mappings = portMappingsOf(app);
     return mappings.length > 0
-        ? mappings.map(({ servicePort }) => asNumber(servicePort))
-        : objectsIn(app["portDefinitions"]).map(({ port }) => asNumber(port));
+        ? mappings.map(({ servicePort }) => servicePort || 0)
+        : (app.portDefinitions ?? []).map(({ port }) => port || 0);
 }
 
-function findHttpChecks(app: JsonObject, portCount: number): (JsonObject | undefined)[] {
+function findHttpChecks({ healthChecks = [] }: ParsedApp, portCount: number): (AppHealthCheck | undefined)[] {
     // A check with a port of its own says nothing about the served ports.
-    const checks = objectsIn(app["healthChecks"]).filter(
-        ({ protocol, port }) => /^(MESOS_)?HTTP$/.test(asString(protocol)) && typeof port !== "number",
+    const checks = healthChecks.filter(
+        ({ protocol = "", port }) => /^(MESOS_)?HTTP$/.test(protocol) && port === undefined,
     );
-    return Array.from({ length: portCount }, (_, index) =>
-        checks.find(({ portIndex }) => asNumber(portIndex) === index),
-    );
+    return Array.from({ length: portCount }, (_, index) => checks.find(({ portIndex }) => (portIndex || 0) === index));
 }
 
-/** @param app as Marathon returns it, or in its normal form */
-export function readLabelledApp(app: JsonObject): LabelledApp {
+/** @param definition as Marathon returns it, or in its normal form */
+export function readLabelledApp(definition: JsonObject): LabelledApp {
+    const app = parseApp(definition);
     const servicePorts = readServicePorts(app);
-    const labels = Object.entries(asObject(app["labels"])).map(([name, value]) => [name, asString(value)] as const);
     const checks = findHttpChecks(app, servicePorts.length);
     return {
-        labels: Object.fromEntries(labels),
+        labels: app.labels ?? {},
         servicePorts,
         // Marathon adds a missing slash (HealthCheckWorker.scala).
-        checks: checks.map((check) => check && asString(check["path"]).replace(/^\/?/, "/")),
+        checks: checks.map((check) => check && (check.path ?? "").replace(/^\/?/, "/")),
         checkOptions: checks.map((check) => ({
-            timeoutSec: asNumber(check?.["timeoutSeconds"]) || DEFAULT_CHECK.timeoutSec,
-            isLocal: check?.["protocol"] === "MESOS_HTTP",
+            timeoutSec: check?.timeoutSeconds || DEFAULT_CHECK.timeoutSec,
+            isLocal: check?.protocol === "MESOS_HTTP",
         })),
     };
 }

@@ -23,25 +23,25 @@ import type { Dialect, Field, Fields } from "../fields";
 
 export const appDialect: Dialect = { code: "APP", server: "marathon", unknownKeys: "dropped" };
 
-const name: Field = {
+const name = {
     type: "text",
     pattern: /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/,
     allowed: "lower-case letters, digits and hyphens, e.g. http-api",
     template: "refused",
-};
+} satisfies Field;
 /** A port that the server assigns by default. */
-const assignedPort: Field = { ...port, default: 0 };
+const assignedPort = { ...port, default: 0 } satisfies Field;
 const portIndex = integerField();
 const protocol = enumField(["tcp", "udp", "udp,tcp"], "tcp");
 
 /** The id of an app, pod or group. */
-export const pathId: Field = {
+export const pathId = {
     type: "text",
     // One character at a time: a pattern that repeats whole words takes exponential time to refuse a long id.
     pattern: /^\/?(?:(?:[a-z0-9](?:-+(?=[a-z0-9]))?|\.)\/?)*$/,
     allowed: "lower-case letters, digits, hyphens and dots in parts between slashes, e.g. /shop/web-1",
     template: "refused",
-};
+} satisfies Field;
 
 export const secrets = mapField(objectField({ source: { type: "text", required: true, minLength: 1 } }));
 
@@ -82,7 +82,7 @@ export const network = objectField({
     labels: mapField(text),
 });
 
-const portMappings: Field = {
+const portMappings = {
     type: "list",
     items: objectField({
         containerPort: assignedPort,
@@ -94,7 +94,7 @@ const portMappings: Field = {
         networkNames: listField(text),
     }),
     empty: "shown",
-};
+} satisfies Field;
 
 const container = objectField({
     type: enumField(["MESOS", "DOCKER"]),
@@ -137,11 +137,11 @@ const healthCheck = objectField({
 });
 
 /** The command of a pod's container or of a Mesos check. */
-export const taskCommand: Field = {
+export const taskCommand = {
     type: "object",
     fields: { shell: shellCommand, argv: { type: "list", items: shellText, min: 1, empty: "shown" } },
     required: true,
-};
+} satisfies Field;
 export const httpScheme = enumField(["HTTP", "HTTPS"], "HTTP");
 
 const check = objectField({
@@ -170,11 +170,11 @@ const readinessCheck = objectField({
     preserveLastResponse: booleanField(false),
 });
 
-export const unreachableStrategy: Field = {
+export const unreachableStrategy = {
     type: "textOrObject",
     values: ["disabled"],
     fields: { inactiveAfterSeconds: integerField(0), expungeAfterSeconds: integerField(0) },
-};
+} satisfies Field;
 
 export const executorResources = objectField({
     cpus: { type: "number", min: 0.1, default: 0.1 },
@@ -182,13 +182,13 @@ export const executorResources = objectField({
     disk: { type: "number", min: 10, default: 10 },
 });
 
-const limit: Field = { type: "numberOrWord", words: ["unlimited"], min: 0 };
-export const resourceLimits: Field = { type: "object", fields: { cpus: limit, mem: limit }, empty: "dropped" };
+const limit = { type: "numberOrWord", words: ["unlimited"], min: 0 } satisfies Field;
+export const resourceLimits = { type: "object", fields: { cpus: limit, mem: limit }, empty: "dropped" } satisfies Field;
 
-const readOnly: Field = { type: "any", readOnly: true };
+const readOnly = { type: "any", readOnly: true } satisfies Field;
 
 /** Deprecated fields, which the normal form replaces. */
-const deprecatedFields: Fields = {
+const deprecatedFields = {
     ports: { type: "list", items: { type: "integer" }, empty: "shown" },
     uris: listField(literalText),
     ipAddress: objectField({
@@ -197,9 +197,9 @@ const deprecatedFields: Fields = {
         discovery: objectField({ ports: { type: "list", items: { type: "any" }, empty: "shown" } }),
         networkName: text,
     }),
-};
+} satisfies Fields;
 
-export const appFields: Fields = {
+export const appFields = {
     id: { ...pathId, required: true },
     acceptedResourceRoles: { type: "list", items: literalText, empty: "shown" },
     args: listField(shellText),
@@ -260,4 +260,4 @@ export const appFields: Fields = {
     tasksRunning: readOnly,
     tasksStaged: readOnly,
     tasksUnhealthy: readOnly,
-};
+} satisfies Fields;

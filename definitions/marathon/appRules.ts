@@ -1,5 +1,4 @@
 /** Rules about an app that its field table cannot express: between fields, and about the server's flags. */
-import { asObject, objectsIn, UNKNOWN } from "../../common/json";
 import type { Findings } from "../finding";
 import { checkAutoscaled } from "./autoscaled";
 import {
@@ -20,14 +19,13 @@ import { checkVolumes } from "./volumeRules";
 
 const checkCommand: Rule = ({ read }, findings) => {
     const { cmd, args, container, user, executor } = read;
-    const hasCmd = typeof cmd === "string";
-    const hasArgs = Array.isArray(args) && args.length > 0;
-    const { docker, appc } = asObject(container);
-    const isUnknown = args === UNKNOWN || container === UNKNOWN;
+    const hasCmd = cmd !== undefined;
+    const hasArgs = args !== undefined && args.length > 0;
+    const { docker, appc } = container ?? {};
     const server = { error: "AppDefinition must either contain one of 'cmd' or 'args', and/or a 'container'." };
     if (hasCmd && hasArgs)
         findings.refuse("APP_COMMAND", "/", "has both cmd and args", { fix: "keep one of them", server });
-    else if (!hasCmd && !hasArgs && !isUnknown && docker === undefined && appc === undefined)
+    else if (!hasCmd && !hasArgs && docker === undefined && appc === undefined)
         findings.refuse("APP_COMMAND", "/", "has nothing to run: no cmd, no args and no container image", {
             fix: "add cmd",
             server,
@@ -39,7 +37,7 @@ const checkCommand: Rule = ({ read }, findings) => {
         });
     checkBlankCommand(cmd, "/cmd", findings);
     if (user === "") findings.refuse("APP_USER_EMPTY", "/user", "must not be empty", { fix: "remove it" });
-    if (typeof executor === "string" && !/^($|\/)/.test(executor))
+    if (executor !== undefined && !/^($|\/)/.test(executor))
         findings.refuse("APP_EXECUTOR", "/executor", "must be empty, //cmd or a path on the agent", {
             value: executor,
         });
@@ -47,17 +45,17 @@ const checkCommand: Rule = ({ read }, findings) => {
 
 const checkResources: Rule = ({ app }, findings) => {
     const { cpus, mem } = app;
-    if (typeof cpus === "number" && cpus < 0.001)
+    if (cpus !== undefined && cpus < 0.001)
         findings.refuse("APP_CPUS_ZERO", "/cpus", "Mesos starts no task with so little CPU", {
             value: cpus,
             allowed: "0.001 or more",
         });
     if (mem === 0) findings.refuse("APP_MEM_ZERO", "/mem", "must be more than 0 MiB");
     else checkLittleMemory(mem, "/mem", findings);
-    for (const name of ["cpus", "mem"]) {
-        const limit = asObject(app["resourceLimits"])[name];
+    for (const name of ["cpus", "mem"] as const) {
+        const limit = app.resourceLimits?.[name];
         const request = app[name];
-        if (typeof limit === "number" && typeof request === "number" && limit < request)
+        if (typeof limit === "number" && request !== undefined && limit < request)
             findings.refuse("APP_LIMIT", `/resourceLimits/${name}`, `is less than the app's ${name}`, {
                 value: limit,
                 allowed: `${request} or more, or "unlimited"`,
@@ -69,14 +67,14 @@ const checkResources: Rule = ({ app }, findings) => {
 };
 
 const checkGpus: Rule = ({ app, server }, findings) => {
-    if (typeof app["gpus"] !== "number" || app["gpus"] === 0) return;
+    if (!app.gpus) return;
     const error = "GPU resources only work with the Mesos containerizer";
     if (!server.features.includes("gpu_resources"))
         findings.refuse("APP_GPUS_OFF", "/gpus", "this Marathon does not support GPUs", {
             fix: "start Marathon with --enable_features gpu_resources",
             server: { error },
         });
-    if (asObject(app["container"])["type"] === "DOCKER")
+    if (app.container?.type === "DOCKER")
         findings.refuse("APP_GPUS_DOCKER", "/gpus", "only containers of type MESOS can use GPUs", {
             fix: 'set container.type to "MESOS"',
             server: { path: "/", error },
@@ -91,12 +89,12 @@ const checkSecrets: Rule = ({ app, server }, findings) => {
 };
 
 const checkFetch: Rule = ({ read, app }, findings) => {
-    if (objectsIn(read["fetch"]).length > 0 && Array.isArray(read["uris"]) && read["uris"].length > 0)
+    if ([read.fetch, read.uris].every((list = []) => list.length > 0))
         findings.refuse("APP_FETCH_TWICE", "/uris", "cannot be used together with fetch, which replaces it", {
             fix: "move its entries to fetch",
             server: { stage: 1, error: "may not be set in conjunction with fetch" },
         });
-    objectsIn(app["fetch"]).forEach(({ uri }, index) => {
+    app.fetch?.forEach(({ uri }, index) => {
         const path = `/fetch(${index})/uri`;
         checkUri("APP", uri, path, findings);
         checkFetchUri(uri, path, findings);
@@ -104,7 +102,7 @@ const checkFetch: Rule = ({ read, app }, findings) => {
 };
 
 const checkDependencies: Rule = ({ app }, findings) => {
-    if (Array.isArray(app["dependencies"]) && app["dependencies"].includes(app.id))
+    if (app.dependencies?.includes(app.id) === true)
         findings.refuse("APP_DEPENDS_ON_ITSELF", "/dependencies", "the app depends on itself", {
             server: { path: "/", error: "Dependency graph has cyclic dependencies." },
         });
@@ -112,7 +110,7 @@ const checkDependencies: Rule = ({ app }, findings) => {
 
 /** The labels by which DC/OS packages name their migration API. */
 const checkMigrationLabels: Rule = ({ app }, findings) => {
-    const labels = asObject(app["labels"]);
+    const labels = app.labels ?? {};
     const version = labels["DCOS_MIGRATION_API_VERSION"];
     if (version === undefined || version === "") return;
     const missing = ["DCOS_PACKAGE_FRAMEWORK_NAME", "DCOS_MIGRATION_API_PATH"].filter((name) => !labels[name]);
@@ -125,15 +123,15 @@ const checkMigrationLabels: Rule = ({ app }, findings) => {
 };
 
 const rules: readonly Rule[] = [
-    ({ read, app }, findings) => checkPathId("APP", read["id"], app.id, findings),
+    ({ read, app }, findings) => checkPathId("APP", read.id, app.id, findings),
     checkOldNetworks,
     checkCommand,
     checkResources,
     checkGpus,
     ({ app, server }, findings) => checkRoles("APP", app, server, findings),
     ({ app }, findings) =>
-        checkAcceptedRoles("APP", app["acceptedResourceRoles"], "/acceptedResourceRoles", app, findings),
-    ({ app }, findings) => checkConstraints(app["constraints"], findings),
+        checkAcceptedRoles("APP", app.acceptedResourceRoles, "/acceptedResourceRoles", app, findings),
+    ({ app }, findings) => checkConstraints(app.constraints, findings),
     checkAppNetworks,
     checkHealth,
     checkVolumes,

@@ -1,11 +1,12 @@
 /** Checks apps: reports every error at once, and returns the normal form. */
-import { asObject, UNKNOWN } from "../../common/json";
 import { readFields } from "../fields";
 import { type Finding, Findings } from "../finding";
 import { appDialect, appFields } from "./appFields";
 import { checkAppRules } from "./appRules";
 import { type App, normalizeFields } from "./normalizeApp";
 import type { MarathonFacts } from "./server";
+import { parseApp } from "./parsed";
+import { isUnknownAt } from "../parse";
 
 /** An app or a pod that was checked. */
 export interface CheckedApp {
@@ -13,6 +14,15 @@ export interface CheckedApp {
     /** The normal form; valid only when nothing is refused. */
     readonly normal: App;
 }
+
+/** The codes of findings, and the values that they depend on besides the one at their path. */
+const ALSO_READ: readonly (readonly [RegExp, string])[] = [
+    [/^APP_COMMAND$/, "/args"],
+    [/^APP_COMMAND$/, "/container"],
+    [/^APP_SECRET_UNDEFINED$/, "/secrets"],
+    [/^APP_(MAPPINGS|PORTS)_DROPPED$/, "/networks(0)"],
+    [/^POD_(NETWORK_MISSING|ENDPOINT_NETWORK|CONTAINER_PORT|HOST_PORT)$/, "/networks(0)"],
+];
 
 /**
  * Joins the findings of the field table with those of the rules. Leaves out what rules say about a field that the table has
@@ -26,7 +36,9 @@ export function joinFindings(definition: unknown, shape: Findings, rules: Findin
         if (code === "APP_VOLUME_KIND") return isWithin(path);
         return path !== "/" && refused.has(path);
     };
-    const isKnown = ({ path }: Finding): boolean => asObject(definition)[path.split(/[/(]/)[1] ?? ""] !== UNKNOWN;
+    const isKnown = ({ code, path }: Finding): boolean =>
+        !isUnknownAt(definition, path) &&
+        !ALSO_READ.some(([codes, other]) => codes.test(code) && isUnknownAt(definition, other));
     return [...shape.all, ...rules.all.filter((finding) => isKnown(finding) && !isConsequence(finding))];
 }
 
@@ -40,7 +52,7 @@ export function inspectApp(app: unknown, server: MarathonFacts, base = "/"): Che
     const read = readFields(appFields, app, appDialect, shape);
     const normal = normalizeFields(read, server, base);
     const rules = new Findings();
-    checkAppRules({ read, app: normal, server }, rules);
+    checkAppRules({ read: parseApp(read), app: { ...parseApp(normal), id: normal.id }, server }, rules);
     return { findings: joinFindings(app, shape, rules), normal };
 }
 

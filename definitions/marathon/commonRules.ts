@@ -1,10 +1,10 @@
 /** Rules that apps and pods share. */
-import { type Json, type JsonObject, asObject, asString, formatValue, UNKNOWN } from "../../common/json";
 import type { Findings } from "../finding";
 import { isResident, rolesFor } from "./defaults";
-import type { App } from "./normalizeApp";
 import type { MarathonFacts } from "./server";
 import { checkVariableNames } from "./taskRules";
+import type { AppHealthCheck, Network, ParsedApp } from "./parsed";
+import type { CheckedDefinition } from "./rule";
 
 /** Prefix of the finding codes. */
 export type Kind = "APP" | "POD";
@@ -17,8 +17,8 @@ const reservedNames = ["restart", "tasks", "versions", ".", ".."];
  */
 const MAX_ID_LENGTH = 190;
 
-export function checkPathId(kind: Kind, given: Json | undefined, id: string, findings: Findings): void {
-    if (typeof given !== "string") return;
+export function checkPathId(kind: Kind, given: string | undefined, id: string, findings: Findings): void {
+    if (given === undefined) return;
     if (id === "/") {
         findings.refuse(`${kind}_ID_ROOT`, "/id", "needs a name below the root", {
             value: given,
@@ -49,9 +49,9 @@ export function checkPathId(kind: Kind, given: Json | undefined, id: string, fin
         findings.warn(`${kind}_ID_LONG`, "/id", "has a part of more than 63 characters, which cannot be a DNS name");
 }
 
-export function checkRoles(kind: Kind, definition: App, server: MarathonFacts, findings: Findings): void {
+export function checkRoles(kind: Kind, definition: CheckedDefinition, server: MarathonFacts, findings: Findings): void {
     const noun = kind.toLowerCase();
-    const role = formatValue(definition["role"]);
+    const { role = "" } = definition;
     const allowed = rolesFor(definition.id, server);
     if (!allowed.includes(role))
         findings.refuse(`${kind}_ROLE`, "/role", "this Marathon starts no tasks for that role", {
@@ -70,19 +70,19 @@ export function checkRoles(kind: Kind, definition: App, server: MarathonFacts, f
 /** @param roles the roles whose resources an app or pod accepts */
 export function checkAcceptedRoles(
     kind: Kind,
-    roles: Json | undefined,
+    roles: readonly string[] | undefined,
     path: string,
-    { role }: App,
+    { role = "" }: ParsedApp,
     findings: Findings,
 ): void {
-    if (!Array.isArray(roles)) return;
-    const usable = [...new Set(["*", formatValue(role)])];
+    if (roles === undefined) return;
+    const usable = [...new Set(["*", role])];
     if (roles.length === 0)
         findings.refuse(`${kind}_ACCEPTED_ROLES`, path, "must not be empty", {
             fix: "remove it to accept every resource that the role may use",
             server: { error: "must not be empty" },
         });
-    else if (roles.some((item) => !usable.includes(formatValue(item))))
+    else if (roles.some((item) => !usable.includes(item)))
         findings.refuse(`${kind}_ACCEPTED_ROLES`, path, "contains a role whose resources cannot be used", {
             value: roles,
             allowed: usable.join(", "),
@@ -91,7 +91,7 @@ export function checkAcceptedRoles(
 }
 
 /** Only a container network has a name, and it needs one. */
-export function checkNetworkNames(code: string, networks: readonly JsonObject[], findings: Findings): void {
+export function checkNetworkNames(code: string, networks: readonly Network[], findings: Findings): void {
     const hasNetwork = (wanted: string, isNamed: boolean): boolean =>
         networks.some(({ mode, name }) => mode === wanted && (name !== undefined && name !== "") === isNamed);
     const refuse = (message: string, error: string, fix: string): void =>
@@ -106,12 +106,12 @@ export function checkNetworkNames(code: string, networks: readonly JsonObject[],
         refuse("a bridge network has no name", "Bridge networks may not have names", "remove the name");
     if (hasNetwork("host", true))
         refuse("the host's network has no name", "Host networks may not have names", "remove the name");
-    if (networks.some(({ mode, labels }) => mode === "host" && Object.keys(asObject(labels)).length > 0))
+    if (networks.some(({ mode, labels }) => mode === "host" && Object.keys(labels ?? {}).length > 0))
         refuse("the host's network has no labels", "Host networks may not have labels", "remove the labels");
 }
 
 /** Checks that an app, pod or job has one kind of network, and each network once. */
-export function checkNetworkModes(code: string, networks: readonly JsonObject[], findings: Findings): void {
+export function checkNetworkModes(code: string, networks: readonly Network[], findings: Findings): void {
     const modes = new Set(networks.map(({ mode }) => mode));
     const refuse = (message: string, error: string, fix?: string): void =>
         findings.refuse(code, "/networks", message, { fix, server: { error } });
@@ -123,24 +123,23 @@ export function checkNetworkModes(code: string, networks: readonly JsonObject[],
         );
     else if (networks.length > 1 && !modes.has("container"))
         refuse("has the same network twice", "Host and bridge networking may be given only once");
-    const names = networks.map(({ name }) => asString(name)).filter((name) => name !== "");
+    const names = networks.map(({ name }) => name ?? "").filter((name) => name !== "");
     for (const name of new Set(names.filter((other, index) => names.indexOf(other) !== index)))
         refuse(`has ${name} twice`, "Network names must be unique.");
 }
 
 /** Checks that the variables of an environment refer to declared secrets. */
 export function checkEnvironment(
-    env: Json | undefined,
-    secrets: Json | undefined,
+    env: ParsedApp["env"],
+    secrets: ParsedApp["secrets"],
     at: string,
     findings: Findings,
 ): void {
-    const declared = Object.keys(asObject(secrets));
+    const declared = Object.keys(secrets ?? {});
     const allowed = declared.slice(0, 20).join(", ") + (declared.length > 20 ? ", …" : "");
     checkVariableNames(env, at, findings);
-    for (const [name, value] of Object.entries(asObject(env))) {
-        const { secret } = asObject(value);
-        if (typeof secret === "string" && !Object.hasOwn(asObject(secrets), secret))
+    for (const [name, value] of Object.entries(env ?? {})) {
+        if (typeof value === "object" && value.secret !== undefined && !Object.hasOwn(secrets ?? {}, value.secret))
             findings.refuse("APP_SECRET_UNDEFINED", `${at}/${name}/secret`, "is not declared under secrets", {
                 allowed: allowed || "declare it: secrets: { NAME: { source: … } }",
                 server: { error: "references an undefined secret" },
@@ -153,14 +152,14 @@ export function checkEnvironment(
  * @param serverPath path in the server's answer
  */
 export function checkSecretReference(
-    name: Json | undefined,
-    secrets: Json | undefined,
+    name: string | undefined,
+    secrets: ParsedApp["secrets"],
     path: string,
     findings: Findings,
     serverPath = path,
 ): void {
-    if (typeof name !== "string" || secrets === UNKNOWN) return;
-    const declared = Object.keys(asObject(secrets));
+    if (name === undefined) return;
+    const declared = Object.keys(secrets ?? {});
     if (!declared.includes(name))
         findings.refuse("APP_SECRET_UNDEFINED", path, "is not declared under secrets", {
             value: name,
@@ -169,8 +168,8 @@ export function checkSecretReference(
         });
 }
 
-export function checkSecretsFeature(secrets: Json | undefined, server: MarathonFacts, findings: Findings): void {
-    if (Object.keys(asObject(secrets)).length > 0 && !server.features.includes("secrets"))
+export function checkSecretsFeature(secrets: ParsedApp["secrets"], server: MarathonFacts, findings: Findings): void {
+    if (Object.keys(secrets ?? {}).length > 0 && !server.features.includes("secrets"))
         findings.refuse("APP_SECRETS_OFF", "/secrets", "this Marathon does not support secrets", {
             fix: "use ${secret:NAME} instead, or start Marathon with --enable_features secrets and a secrets plugin",
             server: { error: "Feature secrets is not enabled. Enable with --enable_features secrets)" },
@@ -186,8 +185,8 @@ function isUri(text: string): boolean {
     );
 }
 
-export function checkUri(kind: Kind, uri: Json | undefined, path: string, findings: Findings): void {
-    if (typeof uri === "string" && !isUri(uri))
+export function checkUri(kind: Kind, uri: string | undefined, path: string, findings: Findings): void {
+    if (uri !== undefined && !isUri(uri))
         findings.refuse(`${kind}_URI`, path, "is not a URI", {
             value: uri,
             server: { error: "URI has invalid syntax." },
@@ -195,9 +194,14 @@ export function checkUri(kind: Kind, uri: Json | undefined, path: string, findin
 }
 
 /** Checks that a check ends before the next one starts. */
-export function checkTimeout(code: string, check: JsonObject, at: string, findings: Findings): void {
+export function checkTimeout(
+    code: string,
+    check: Pick<AppHealthCheck, "timeoutSeconds" | "intervalSeconds">,
+    at: string,
+    findings: Findings,
+): void {
     const { timeoutSeconds: timeoutSec, intervalSeconds: intervalSec } = check;
-    if (typeof timeoutSec === "number" && typeof intervalSec === "number" && timeoutSec >= intervalSec)
+    if (timeoutSec !== undefined && intervalSec !== undefined && timeoutSec >= intervalSec)
         findings.refuse(code, `${at}/timeoutSeconds`, "must be less than the interval", {
             value: timeoutSec,
             allowed: `less than ${intervalSec}`,
@@ -205,9 +209,10 @@ export function checkTimeout(code: string, check: JsonObject, at: string, findin
         });
 }
 
-export function checkUnreachable(strategy: Json | undefined, at: string, findings: Findings): void {
-    const { inactiveAfterSeconds: inactiveSec, expungeAfterSeconds: expungeSec } = asObject(strategy);
-    if (typeof inactiveSec === "number" && typeof expungeSec === "number" && inactiveSec > expungeSec)
+export function checkUnreachable(strategy: ParsedApp["unreachableStrategy"], at: string, findings: Findings): void {
+    const { inactiveAfterSeconds: inactiveSec, expungeAfterSeconds: expungeSec } =
+        typeof strategy === "object" ? strategy : {};
+    if (inactiveSec !== undefined && expungeSec !== undefined && inactiveSec > expungeSec)
         findings.refuse("APP_UNREACHABLE", `${at}/inactiveAfterSeconds`, "must not be more than expungeAfterSeconds", {
             value: inactiveSec,
             allowed: `0..${expungeSec}`,

@@ -1,11 +1,12 @@
 /** Checks apps and pods against each other: ids, ports and dependencies. */
-import { asObject, type JsonObject, objectsIn } from "../../common/json";
+import type { JsonObject } from "../../common/json";
 import { suggestName } from "../../common/nearest";
 import { findCycles } from "../cycles";
 import type { Findings } from "../finding";
 import { demandOfApp, demandOfPod } from "./demand";
 import type { App } from "./normalizeApp";
 import { dependenciesOf, parentOf } from "./paths";
+import { parseApp } from "./parsed";
 
 export interface DeclaredApp {
     readonly kind: "app" | "pod";
@@ -17,9 +18,9 @@ export interface DeclaredApp {
 
 /** @param definition of an app, in normal form */
 export function listServicePorts(definition: JsonObject): number[] {
-    const definitions = objectsIn(definition["portDefinitions"]).map(({ port }) => port);
-    const mappings = objectsIn(asObject(definition["container"])["portMappings"]).map(({ servicePort }) => servicePort);
-    return [...definitions, ...mappings].filter((port) => typeof port === "number").filter((port) => port > 0);
+    const { portDefinitions = [], container } = parseApp(definition);
+    const mappings = (container?.portMappings ?? []).map(({ servicePort = 0 }) => servicePort);
+    return [...portDefinitions.map(({ port = 0 }) => port), ...mappings].filter((port) => port > 0);
 }
 
 const servicePortsOf = ({ kind, definition }: DeclaredApp): number[] =>

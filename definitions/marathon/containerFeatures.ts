@@ -1,5 +1,6 @@
 /** What tasks can ask of the Mesos containerizer, and what an agent needs for it. From the isolators' `prepare` in Mesos 1.11. */
-import { asNumber, asObject, type JsonObject } from "../../common/json";
+import { isObject } from "../../common/json";
+import type { Network, Volume } from "./parsed";
 
 interface Feature {
     /** Completes "no pool has …". */
@@ -44,22 +45,21 @@ export function describeSetting(feature: ContainerFeature): string {
 
 /** The parts of an app, pod or job that ask for features. */
 export interface ContainerParts {
-    readonly networks: readonly JsonObject[];
-    readonly volumes: readonly JsonObject[];
+    readonly networks: readonly Network[];
+    readonly volumes: readonly Volume[];
     /** One for each container. */
     readonly containers: readonly {
         readonly hasImage: boolean;
-        readonly gpus: unknown;
+        readonly gpus?: number;
         readonly linuxInfo?: unknown;
     }[];
 }
 
 export function listNeededFeatures({ networks, volumes, containers }: ContainerParts): ContainerFeature[] {
-    const hasVolume = (field: string): boolean => volumes.some((volume) => volume[field] !== undefined);
-    const hasProvider = (name: string): boolean =>
-        volumes.some(({ external }) => asObject(external)["provider"] === name);
+    const hasVolume = (field: keyof Volume): boolean => volumes.some((volume) => volume[field] !== undefined);
+    const hasProvider = (name: string): boolean => volumes.some(({ external }) => external?.provider === name);
     const hasLinuxInfo = (field: string): boolean =>
-        containers.some(({ linuxInfo }) => asObject(linuxInfo)[field] !== undefined);
+        containers.some(({ linuxInfo }) => isObject(linuxInfo) && linuxInfo[field] !== undefined);
     const isNeeded: Record<ContainerFeature, boolean> = {
         network: networks.some(({ mode }) => mode !== "host"),
         hostVolume: hasVolume("hostPath"),
@@ -67,7 +67,7 @@ export function listNeededFeatures({ networks, volumes, containers }: ContainerP
         dockerVolume: hasProvider("dvdi"),
         csiVolume: hasProvider("csi"),
         secretVolume: hasVolume("secret"),
-        gpuInImage: containers.some(({ hasImage, gpus }) => hasImage && asNumber(gpus) > 0),
+        gpuInImage: containers.some(({ hasImage, gpus = 0 }) => hasImage && gpus > 0),
         seccomp: hasLinuxInfo("seccomp"),
         ipc: hasLinuxInfo("ipcInfo"),
     };

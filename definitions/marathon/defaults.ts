@@ -1,11 +1,13 @@
 /** What the server fills into apps and pods, where it depends on other settings or on the server's flags. */
-import { isObject, type Json, type JsonObject, asObject, objectsIn } from "../../common/json";
+import { isObject, type Json, type JsonObject, objectsIn } from "../../common/json";
 import { topGroup } from "./paths";
 import { isAtLeast, type MarathonFacts } from "./server";
+import { parseApp, type Volume } from "./parsed";
 
 /** The volumes of an app or a pod. */
-export function volumesOf(definition: JsonObject): JsonObject[] {
-    return objectsIn(definition["volumes"] ?? asObject(definition["container"])["volumes"]);
+export function volumesOf(definition: JsonObject): Volume[] {
+    const { volumes, container } = parseApp(definition);
+    return volumes ?? container?.volumes ?? [];
 }
 
 /** Whether an app or a pod has persistent volumes, which keep it on its agent. */

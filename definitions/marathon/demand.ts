@@ -1,12 +1,14 @@
 /** The resources and the placement that apps, pods and jobs ask for. */
-import { asNumber, type Json, type JsonObject, asObject, objectsIn, formatValue } from "../../common/json";
+import type { JsonObject } from "../../common/json";
 import { roundAmount } from "../mesos/amounts";
 import type { Resources } from "../placement/amounts";
 import { type Constraint, constraintsOf, type Operator } from "./constraints";
 import { type ContainerFeature, type ContainerParts, listNeededFeatures } from "./containerFeatures";
-import { isResident, volumesOf } from "./defaults";
+import { isResident } from "./defaults";
 import { type DiskDemand, listDiskDemands } from "./disks";
 import type { App } from "./normalizeApp";
+import { parseApp, type ParsedApp, type PodContainer, type UpgradeStrategy, type Volume } from "./parsed";
+import { parseJob } from "../metronome/parsed";
 
 export type { Resources };
 
@@ -47,131 +49,123 @@ const inDocker: ContainerDemand = { containerizer: "docker" };
 const inMesos = (
     images: ContainerDemand["images"],
     parts: ContainerParts,
-    names: readonly unknown[] = [],
+    names: readonly (string | undefined)[] = [],
 ): ContainerDemand => ({
     containerizer: "mesos",
     images,
-    imageNames: images === "docker" ? names.filter((name) => typeof name === "string") : undefined,
+    imageNames: images === "docker" ? names.filter((name) => name !== undefined) : undefined,
     features: listNeededFeatures(parts),
 });
 
-const sumVolumes = (definition: JsonObject): number =>
-    volumesOf(definition).reduce((sum, { persistent }) => sum + asNumber(asObject(persistent)["size"]), 0);
+/** An amount that is not known before `up` counts as none. */
+const amountOf = (amount: number | undefined): number => amount || 0;
+
+const sumVolumes = (volumes: readonly Volume[]): number =>
+    volumes.reduce((sum, { persistent }) => sum + amountOf(persistent?.size), 0);
 
 /** Whether all instances must stay healthy during an update. */
-function needsAllHealthy(upgrade: Json | undefined, instances: number): boolean {
-    const { minimumHealthCapacity } = asObject(upgrade);
-    return (
-        typeof minimumHealthCapacity === "number" &&
-        instances > 0 &&
-        Math.ceil(instances * minimumHealthCapacity) >= instances
-    );
-}
+const needsAllHealthy = ({ minimumHealthCapacity = 0 }: UpgradeStrategy = {}, instances: number): boolean =>
+    instances > 0 && Math.ceil(instances * minimumHealthCapacity) >= instances;
 
-const keepFixedPorts = (ports: readonly (Json | undefined)[]): number[] =>
-    ports.map(asNumber).filter((port) => port > 0);
+const keepFixedPorts = (ports: readonly (number | undefined)[]): number[] =>
+    ports.map(amountOf).filter((port) => port > 0);
 
 /** Marathon and Metronome leave out what is reserved for the roles above a nested one. */
-function acceptedRolesOf(roles: Json | undefined, role: Json | undefined): string[] | undefined {
-    if (Array.isArray(roles)) return roles.map(formatValue);
-    return typeof role === "string" && role.includes("/") ? ["*", role] : undefined;
+function acceptedRolesOf(roles: string[] = [], role: string): string[] | undefined {
+    if (roles.length > 0) return roles;
+    return role.includes("/") ? ["*", role] : undefined;
 }
 
-function readGpuLabel({ labels }: JsonObject): boolean | undefined {
-    const behavior = asObject(labels)["GPU_SCHEDULING_BEHAVIOR"];
+function readGpuLabel({ labels }: ParsedApp): boolean | undefined {
+    const behavior = labels?.["GPU_SCHEDULING_BEHAVIOR"];
     return behavior === undefined ? undefined : behavior === "unrestricted";
 }
 
-/** @param fieldKey the key of the attribute's name */
-function parseConstraints(constraints: Json | undefined, fieldKey: "fieldName" | "attribute"): Constraint[] {
-    return objectsIn(constraints).map(({ [fieldKey]: field, operator, value }) => ({
-        field: formatValue(field),
-        operator: operator as Operator,
-        value: typeof value === "string" ? value : undefined,
-    }));
-}
+const toConstraint = (field = "", { operator, value }: { operator?: string; value?: string }): Constraint => ({
+    field,
+    operator: operator as Operator,
+    value,
+});
 
 /** Host ports that an app fixes, so that an agent can run only one instance. */
-export function fixedPortsOf(app: JsonObject): number[] {
-    const definitions = app["requirePorts"] === true ? objectsIn(app["portDefinitions"]) : [];
-    const mappings = objectsIn(asObject(app["container"])["portMappings"]);
+export function fixedPortsOf({ requirePorts, portDefinitions = [], container }: ParsedApp): number[] {
+    const definitions = requirePorts === true ? portDefinitions : [];
+    const mappings = container?.portMappings ?? [];
     return keepFixedPorts([...definitions.map(({ port }) => port), ...mappings.map(({ hostPort }) => hostPort)]);
 }
 
-function countChosenPorts(app: App): number {
-    const mappings = objectsIn(asObject(app["container"])["portMappings"]);
-    const isChosen = ({ port }: JsonObject): boolean => app["requirePorts"] !== true || port === 0;
+function countChosenPorts({ requirePorts, portDefinitions = [], container }: ParsedApp): number {
+    const mappings = container?.portMappings ?? [];
     return mappings.length > 0
         ? mappings.filter(({ hostPort }) => hostPort === 0).length
-        : objectsIn(app["portDefinitions"]).filter(isChosen).length;
+        : portDefinitions.filter(({ port }) => requirePorts !== true || port === 0).length;
 }
 
-function containerOfApp(app: App): ContainerDemand {
-    const { type, docker, appc, linuxInfo } = asObject(app["container"]);
+function containerOfApp({ container = {}, networks = [], gpus }: ParsedApp): ContainerDemand {
+    const { type, docker, appc, linuxInfo, volumes = [] } = container;
     if (type === "DOCKER") return inDocker;
-    const containers = [{ hasImage: (docker ?? appc) !== undefined, gpus: app["gpus"], linuxInfo }];
-    const parts = { networks: objectsIn(app["networks"]), volumes: volumesOf(app), containers };
-    if (docker !== undefined) return inMesos("docker", parts, [asObject(docker)["image"]]);
+    const parts = { networks, volumes, containers: [{ hasImage: (docker ?? appc) !== undefined, gpus, linuxInfo }] };
+    if (docker !== undefined) return inMesos("docker", parts, [docker.image]);
     return inMesos(appc === undefined ? undefined : "appc", parts);
 }
 
-export function demandOfApp(app: App): Demand {
-    const instances = asNumber(app["instances"]);
+export function demandOfApp(definition: App): Demand {
+    const app = parseApp(definition);
+    const { role = "*", container: { volumes = [] } = {} } = app;
+    const instances = amountOf(app.instances);
     return {
         instances,
-        cpus: asNumber(app["cpus"]),
-        memMiB: asNumber(app["mem"]),
-        diskMiB: roundAmount(asNumber(app["disk"]) + sumVolumes(app)),
-        disks: listDiskDemands(volumesOf(app)),
-        gpus: asNumber(app["gpus"]),
-        role: formatValue(app["role"] ?? "*"),
-        acceptedRoles: acceptedRolesOf(app["acceptedResourceRoles"], app["role"]),
+        cpus: amountOf(app.cpus),
+        memMiB: amountOf(app.mem),
+        diskMiB: roundAmount(amountOf(app.disk) + sumVolumes(volumes)),
+        disks: listDiskDemands(volumes),
+        gpus: amountOf(app.gpus),
+        role,
+        acceptedRoles: acceptedRolesOf(app.acceptedResourceRoles, role),
         usesGpuAgents: readGpuLabel(app),
-        constraints: constraintsOf(app["constraints"]),
+        constraints: constraintsOf(app.constraints),
         hostPorts: fixedPortsOf(app),
         chosenPorts: countChosenPorts(app),
         // Marathon stops resident tasks first, whatever the strategy.
-        startsNewFirst: needsAllHealthy(app["upgradeStrategy"], instances) && !isResident(app),
+        startsNewFirst: needsAllHealthy(app.upgradeStrategy, instances) && !isResident(app),
         container: containerOfApp(app),
     };
 }
 
 /** Adds up the pod's containers and its executor. */
-export function demandOfPod(pod: App): Demand {
-    const containers = objectsIn(pod["containers"]);
-    const parts = [asObject(pod["executorResources"]), ...containers.map(({ resources }) => asObject(resources))];
-    const sum = (resource: string): number =>
-        roundAmount(parts.reduce((total, part) => total + asNumber(part[resource]), 0));
-    const { placement, upgrade } = asObject(pod["scheduling"]);
-    const { acceptedResourceRoles, constraints } = asObject(placement);
-    const instances = asNumber(asObject(pod["scaling"])["instances"]);
-    const imageNames = objectsIn(containers.map(({ image }) => image ?? null))
-        .filter(({ kind }) => kind === "DOCKER")
-        .map(({ id }) => id);
-    const endpoints = containers.flatMap((container) => objectsIn(container["endpoints"]));
+export function demandOfPod(definition: App): Demand {
+    const pod = parseApp(definition);
+    const { role = "*", containers = [], networks = [], volumes = [], scheduling } = pod;
+    const parts: PodContainer["resources"][] = [pod.executorResources, ...containers.map(({ resources }) => resources)];
+    const sum = (resource: "cpus" | "mem" | "disk" | "gpus"): number =>
+        roundAmount(parts.reduce((total, part) => total + amountOf(part?.[resource]), 0));
+    const { acceptedResourceRoles, constraints = [] } = scheduling?.placement ?? {};
+    const instances = amountOf(pod.scaling?.instances);
+    const imageNames = containers.map(({ image }) => (image?.kind === "DOCKER" ? image.id : undefined));
+    const endpoints = containers.flatMap((container) => container.endpoints ?? []);
     return {
         instances,
         cpus: sum("cpus"),
         memMiB: sum("mem"),
-        diskMiB: roundAmount(sum("disk") + sumVolumes(pod)),
-        disks: listDiskDemands(volumesOf(pod)),
+        diskMiB: roundAmount(sum("disk") + sumVolumes(volumes)),
+        disks: listDiskDemands(volumes),
         gpus: sum("gpus"),
-        role: formatValue(pod["role"] ?? "*"),
-        acceptedRoles: acceptedRolesOf(acceptedResourceRoles, pod["role"]),
+        role,
+        acceptedRoles: acceptedRolesOf(acceptedResourceRoles, role),
         usesGpuAgents: readGpuLabel(pod),
-        constraints: parseConstraints(constraints, "fieldName"),
+        constraints: constraints.map((constraint) => toConstraint(constraint.fieldName, constraint)),
         hostPorts: keepFixedPorts(endpoints.map(({ hostPort }) => hostPort)),
         chosenPorts: endpoints.filter(({ hostPort }) => hostPort === 0).length,
-        startsNewFirst: needsAllHealthy(upgrade, instances),
+        startsNewFirst: needsAllHealthy(scheduling?.upgrade, instances),
         // Task groups run only in the Mesos containerizer.
         container: inMesos(
             containers.some(({ image }) => image !== undefined) ? "docker" : undefined,
             {
-                networks: objectsIn(pod["networks"]),
-                volumes: volumesOf(pod),
+                networks,
+                volumes,
                 containers: containers.map(({ image, resources, linuxInfo }) => ({
                     hasImage: image !== undefined,
-                    gpus: asObject(resources)["gpus"],
+                    gpus: resources?.gpus,
                     linuxInfo,
                 })),
             },
@@ -182,21 +176,21 @@ export function demandOfPod(pod: App): Demand {
 
 /** The demand of one run of a job. */
 export function demandOfJob(job: JsonObject, role: string): Demand {
-    const run = asObject(job["run"]);
-    const { kind, id } = asObject(asObject(run["ucr"])["image"]);
+    const { run = {} } = parseJob(job);
+    const { networks = [], volumes = [], gpus } = run;
+    const { kind, id } = run.ucr?.image ?? {};
     const images = kind === "docker" || kind === "appc" ? kind : undefined;
-    const containers = [{ hasImage: images !== undefined, gpus: run["gpus"] }];
-    const parts = { networks: objectsIn(run["networks"]), volumes: objectsIn(run["volumes"]), containers };
+    const parts = { networks, volumes, containers: [{ hasImage: images !== undefined, gpus }] };
     return {
         instances: 1,
-        cpus: asNumber(run["cpus"]),
-        memMiB: asNumber(run["mem"]),
-        diskMiB: asNumber(run["disk"]),
-        gpus: asNumber(run["gpus"]),
+        cpus: amountOf(run.cpus),
+        memMiB: amountOf(run.mem),
+        diskMiB: amountOf(run.disk),
+        gpus: amountOf(gpus),
         role,
         acceptedRoles: acceptedRolesOf(undefined, role),
-        constraints: parseConstraints(asObject(run["placement"])["constraints"], "attribute"),
+        constraints: (run.placement?.constraints ?? []).map((one) => toConstraint(one.attribute, one)),
         hostPorts: [],
-        container: run["docker"] !== undefined ? inDocker : inMesos(images, parts, [id]),
+        container: run.docker !== undefined ? inDocker : inMesos(images, parts, [id]),
     };
 }

@@ -1,6 +1,6 @@
 /** Disks besides that of an agent's work directory, and the persistent volumes that ask for them. */
-import { asNumber, asObject, type JsonObject } from "../../common/json";
 import { type Constraint, constraintsOf, isMatch } from "./constraints";
+import type { Volume } from "./parsed";
 
 export interface Disk {
     readonly type: "mount" | "path";
@@ -18,12 +18,13 @@ export interface DiskDemand {
 }
 
 /** Volumes with a profile are left out: their disks are made on demand. */
-export function listDiskDemands(volumes: readonly JsonObject[]): DiskDemand[] {
+export function listDiskDemands(volumes: readonly Volume[]): DiskDemand[] {
     return volumes.flatMap(({ persistent }): DiskDemand[] => {
-        const { type, size, maxSize, profileName, constraints } = asObject(persistent);
+        const { type, size, maxSize, profileName, constraints } = persistent ?? {};
         if ((type !== "mount" && type !== "path") || profileName !== undefined) return [];
-        const maxSizeMiB = typeof maxSize === "number" ? maxSize : undefined;
-        return [{ type, sizeMiB: asNumber(size), maxSizeMiB, constraints: constraintsOf(constraints) }];
+        return [
+            { type, sizeMiB: size || 0, maxSizeMiB: maxSize || undefined, constraints: constraintsOf(constraints) },
+        ];
     });
 }
 

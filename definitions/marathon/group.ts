@@ -1,5 +1,5 @@
 /** Groups: trees of apps and pods, and the few settings of the groups themselves. */
-import { asString, type JsonObject, objectsIn, formatValue } from "../../common/json";
+import { type JsonObject, objectsIn, formatValue } from "../../common/json";
 import { booleanField, listField, numberField } from "../basicFields";
 import { findCycles } from "../cycles";
 import { type Dialect, type Fields, readFields } from "../fields";
@@ -79,6 +79,9 @@ function readSettings({ version, dependencies, enforceRole }: JsonObject, parent
     };
 }
 
+/** As written; empty if it is missing or no text. */
+const idOf = ({ id }: JsonObject): string => (typeof id === "string" ? id : "");
+
 class GroupReader {
     public readonly groups: GroupSettings[] = [];
     public readonly apps: GroupMember[] = [];
@@ -91,7 +94,7 @@ class GroupReader {
         const shape = new Findings();
         const read = readFields(groupFields, group, groupDialect, shape);
         this.addFindings(shape.all, at);
-        const id = absoluteId(asString(read["id"]), parent);
+        const id = absoluteId(idOf(read), parent);
         if (id !== parent) this.checkInside(read, id, parent, at);
         this.checkSettings(read, id, at);
         const { enforceRole } = read;
@@ -102,7 +105,7 @@ class GroupReader {
         this.readMembers("pod", read, open);
         objectsIn(read["groups"]).forEach((subgroup, index) => {
             const position = `${at}/groups(${index})`;
-            this.checkDuplicate(absoluteId(asString(subgroup["id"]), id), position, open);
+            this.checkDuplicate(absoluteId(idOf(subgroup), id), position, open);
             this.readGroup(subgroup, id, position, isRoleEnforced);
         });
     }
@@ -116,7 +119,7 @@ class GroupReader {
         const check = kind === "app" ? checkApp : checkPod;
         objectsIn(read[`${kind}s`]).forEach((definition, index) => {
             const at = `${group.at}/${kind}s(${index})`;
-            const id = absoluteId(asString(definition["id"]), group.id);
+            const id = absoluteId(idOf(definition), group.id);
             this.checkInside(definition, id, group.id, at);
             this.checkDuplicate(id, at, group);
             this.addFindings(check(definition, server, group.id), at);

@@ -1,19 +1,19 @@
 /** Networks and ports of apps, in the current and the deprecated fields. */
-import { asString, isObject, type Json, type JsonObject, asObject, objectsIn, formatValue } from "../../common/json";
 import type { Findings } from "../finding";
 import { portMappingsOf } from "../balancer/ports";
 import { checkNetworkModes, checkNetworkNames } from "./commonRules";
 import type { Rule } from "./rule";
+import type { ParsedApp, PortDefinition, PortMapping } from "./parsed";
 
 /** Deprecated fields that contradict each other or their replacements. */
 export const checkOldNetworks: Rule = ({ read }, findings) => {
     const { networks, ipAddress, ports, portDefinitions } = read;
-    const hasAddress = isObject(ipAddress);
-    const container = asObject(read["container"]);
-    const docker = asObject(container["docker"]);
+    const hasAddress = ipAddress !== undefined;
+    const container = read.container ?? {};
+    const docker = container.docker ?? {};
     const refuse = (code: string, path: string, message: string, error: string, fix: string): void =>
         findings.refuse(code, path, message, { fix, server: { stage: 1, error } });
-    if (docker["network"] !== undefined && networks !== undefined)
+    if (docker.network !== undefined && networks !== undefined)
         refuse(
             "APP_NETWORK_TWICE",
             "/",
@@ -29,7 +29,7 @@ export const checkOldNetworks: Rule = ({ read }, findings) => {
             "must not specify both networks and ipAddress",
             "remove ipAddress",
         );
-    if (docker["network"] !== undefined && container["type"] === "MESOS")
+    if (docker.network !== undefined && container.type === "MESOS")
         refuse(
             "APP_DOCKER_NETWORK",
             "/container/docker/network",
@@ -37,8 +37,8 @@ export const checkOldNetworks: Rule = ({ read }, findings) => {
             "must be empty",
             "use networks instead",
         );
-    const isDocker = container["docker"] !== undefined && container["type"] !== "MESOS";
-    if (isDocker && asObject(ipAddress)["discovery"] !== undefined)
+    const isDocker = container.docker !== undefined && container.type !== "MESOS";
+    if (isDocker && ipAddress?.discovery !== undefined)
         refuse(
             "APP_DISCOVERY",
             "/ipAddress",
@@ -46,8 +46,7 @@ export const checkOldNetworks: Rule = ({ read }, findings) => {
             "ipAddress/discovery is not allowed for Docker containers",
             "use container.portMappings",
         );
-    const hasHostPorts =
-        objectsIn(portDefinitions).length > 0 || (Array.isArray(ports) && ports.some((port) => Number(port) > 0));
+    const hasHostPorts = (portDefinitions ?? []).length > 0 || (ports ?? []).some((port) => port > 0);
     if (hasAddress && hasHostPorts)
         refuse(
             "APP_ADDRESS_AND_PORTS",
@@ -56,70 +55,66 @@ export const checkOldNetworks: Rule = ({ read }, findings) => {
             "cannot specify both an IP address and port",
             "use container.portMappings",
         );
-    if (docker["portMappings"] !== undefined && container["portMappings"] !== undefined)
+    if (docker.portMappings !== undefined && container.portMappings !== undefined)
         findings.warn("APP_MAPPINGS_TWICE", "/container/docker/portMappings", "is ignored: portMappings replaces it");
     if (ports !== undefined && portDefinitions !== undefined)
         findings.warn("APP_PORTS_TWICE", "/ports", "is ignored: portDefinitions replaces it");
-    if (docker["credential"] !== undefined)
+    if (docker.credential !== undefined)
         findings.warn("APP_CREDENTIAL", "/container/docker/credential", "is dropped by the server", {
             fix: "use container.docker.pullConfig with a secret",
         });
 };
 
-function findDuplicates(values: readonly (Json | undefined)[]): string[] {
+function findDuplicates(values: readonly (string | number | undefined)[]): string[] {
     const given = values.filter((value) => value !== undefined);
-    return [...new Set(given.filter((value, index) => given.indexOf(value) !== index))].map(formatValue);
+    return [...new Set(given.filter((value, index) => given.indexOf(value) !== index))].map(String);
 }
 
 /** Marathon before 1.5 lists the service ports of the mappings a second time, so its exports have them too. */
-function repeatsServicePorts(list: Json | undefined, read: JsonObject): boolean {
+function repeatsServicePorts(list: readonly PortDefinition[], read: ParsedApp): boolean {
     const mappings = portMappingsOf(read);
-    const isRepeated = (item: Json, index: number): boolean => {
-        const { port = item, labels } = asObject(item);
+    return list.every(({ port, labels = {} }, index) => {
         const { servicePort, labels: kept } = mappings[index] ?? {};
-        return (
-            port === servicePort &&
-            Object.entries(asObject(labels)).every(([key, value]) => asObject(kept)[key] === value)
-        );
-    };
-    return Array.isArray(list) && list.every(isRepeated);
+        return port === servicePort && Object.entries(labels).every(([key, value]) => kept?.[key] === value);
+    });
 }
 
 /** Ports that the server silently drops because they belong to another kind of network. */
-function checkDroppedPorts(read: JsonObject, isHost: boolean, findings: Findings): void {
+function checkDroppedPorts(read: ParsedApp, isHost: boolean, findings: Findings): void {
     const { container, requirePorts } = read;
-    const refuseList = (code: string, list: Json | undefined, path: string, network: string, fix: string): void => {
-        if (Array.isArray(list) && list.length > 0)
+    const refuseList = (
+        code: string,
+        list: readonly object[] | undefined,
+        path: string,
+        network: string,
+        fix: string,
+    ): void => {
+        if (list !== undefined && list.length > 0)
             findings.refuse(code, path, `has no effect in ${network}: the server would silently drop it`, { fix });
     };
     if (isHost) {
         const fix = 'set networks: [{ mode: "container/bridge" }], or use portDefinitions';
-        const { portMappings, docker } = asObject(container);
-        const oldMappings = asObject(docker)["portMappings"];
+        const { portMappings, docker } = container ?? {};
+        const oldMappings = docker?.portMappings;
         refuseList("APP_MAPPINGS_DROPPED", portMappings, "/container/portMappings", "the host's network", fix);
         refuseList("APP_MAPPINGS_DROPPED", oldMappings, "/container/docker/portMappings", "the host's network", fix);
         return;
     }
-    for (const name of ["portDefinitions", "ports"])
-        if (!repeatsServicePorts(read[name], read))
-            refuseList(
-                "APP_PORTS_DROPPED",
-                read[name],
-                `/${name}`,
-                "a container network",
-                "use container.portMappings",
-            );
+    const lists = { portDefinitions: read.portDefinitions, ports: read.ports?.map((port) => ({ port })) };
+    for (const [name, list = []] of Object.entries(lists))
+        if (!repeatsServicePorts(list, read))
+            refuseList("APP_PORTS_DROPPED", list, `/${name}`, "a container network", "use container.portMappings");
     if (requirePorts === true)
         findings.warn("APP_REQUIRE_PORTS", "/requirePorts", "has no effect in a container network");
 }
 
 export const checkAppNetworks: Rule = ({ read, app }, findings) => {
-    const networks = objectsIn(app["networks"]);
-    const names = networks.map(({ name }) => asString(name)).filter((name) => name !== "");
+    const networks = app.networks ?? [];
+    const names = networks.map(({ name }) => name ?? "").filter((name) => name !== "");
     checkNetworkModes("APP_NETWORKS", networks, findings);
     checkNetworkNames("APP_NETWORKS", networks, findings);
     // Only the Mesos containerizer can join several networks.
-    if (asObject(app["container"])["type"] === "DOCKER" && names.length > 1)
+    if (app.container?.type === "DOCKER" && names.length > 1)
         findings.refuse("APP_NETWORKS_DOCKER", "/networks", "a Docker container can join only one network", {
             value: names,
             fix: 'keep one, or set container.type to "MESOS"',
@@ -132,23 +127,28 @@ export const checkAppNetworks: Rule = ({ read, app }, findings) => {
             });
     const isHost = networks.every(({ mode }) => mode === "host");
     checkDroppedPorts(read, isHost, findings);
-    if (isHost) checkPortDefinitions(objectsIn(app["portDefinitions"]), findings);
-    else checkPortMappings(objectsIn(asObject(app["container"])["portMappings"]), names, findings);
+    if (isHost) checkPortDefinitions(app.portDefinitions ?? [], findings);
+    else checkPortMappings(app.container?.portMappings ?? [], names, findings);
 };
 
-function checkUniqueNames(code: string, ports: readonly JsonObject[], path: string, findings: Findings): void {
-    for (const name of findDuplicates(ports.map((port) => port["name"])))
+function checkUniqueNames(
+    code: string,
+    ports: readonly (PortDefinition | PortMapping)[],
+    path: string,
+    findings: Findings,
+): void {
+    for (const name of findDuplicates(ports.map((port) => port.name)))
         findings.refuse(code, path, `two ports have the name ${name}`, {
             server: { error: "Port names must be unique." },
         });
 }
 
-function checkPortDefinitions(definitions: readonly JsonObject[], findings: Findings): void {
+function checkPortDefinitions(definitions: readonly PortDefinition[], findings: Findings): void {
     const at = "/portDefinitions";
     const ports = definitions.map(({ port }) => port);
     // The deprecated `ports` have no limits in the field table.
     ports.forEach((port, index) => {
-        if (typeof port === "number" && (port < 0 || port > 65535))
+        if (port !== undefined && (port < 0 || port > 65535))
             findings.refuse("APP_PORTS", `${at}(${index})/port`, "is not a port", {
                 value: port,
                 allowed: "0 (the server assigns one) or 1..65535",
@@ -160,15 +160,14 @@ function checkPortDefinitions(definitions: readonly JsonObject[], findings: Find
     checkUniqueNames("APP_PORTS", definitions, at, findings);
 }
 
-function checkPortMappings(mappings: readonly JsonObject[], appNetworks: readonly string[], findings: Findings): void {
+function checkPortMappings(mappings: readonly PortMapping[], appNetworks: readonly string[], findings: Findings): void {
     const refuse = (path: string, message: string, error: string): void =>
         findings.refuse("APP_MAPPINGS", `/container/portMappings${path}`, message, { server: { error } });
     checkUniqueNames("APP_MAPPINGS", mappings, "/container/portMappings", findings);
     const servicePorts = mappings.map(({ servicePort }) => servicePort).filter((port) => port !== 0);
     for (const port of findDuplicates(servicePorts))
         refuse("", `has service port ${port} twice`, "Service ports must be unique.");
-    mappings.forEach(({ networkNames, hostPort }, index) => {
-        const names = Array.isArray(networkNames) ? networkNames.map(formatValue) : [];
+    mappings.forEach(({ networkNames: names = [], hostPort }, index) => {
         for (const name of names.filter((other) => !appNetworks.includes(other)))
             refuse(`(${index})/networkNames`, `the app has no network ${name}`, `network name ${name} is not defined`);
         if (appNetworks.length > 1 && names.length !== 1 && hostPort !== undefined)

@@ -3,11 +3,9 @@
  * whether they are declared or live.
  */
 import {
-    asString,
     isObject,
     type Json,
     type JsonObject,
-    asObject,
     objectsIn,
     omitKeys,
     omitUndefined,
@@ -19,6 +17,7 @@ import { appDialect, appFields } from "./appFields";
 import { defaultUpgrade, fillNetworkNames, fillUnreachable, isResident, rolesFor } from "./defaults";
 import { absoluteId, dependenciesOf } from "./paths";
 import type { MarathonFacts } from "./server";
+import { parseApp } from "./parsed";
 
 /** An app or a pod in its normal form. */
 export type App = JsonObject & { id: string };
@@ -30,12 +29,13 @@ function isArchive(uri: string): boolean {
 }
 
 /** Converts `ipAddress` and `container.docker.network`, which `networks` has replaced. */
-function convertNetworks({ ipAddress, container }: JsonObject): JsonObject[] | undefined {
-    const { network } = asObject(asObject(container)["docker"]);
+function convertNetworks(read: JsonObject): JsonObject[] | undefined {
+    const { ipAddress } = read;
+    const network = parseApp(read).container?.docker?.network;
     if (network === "HOST" || network === "NONE") return [{ mode: "host" }];
     if (network === "BRIDGE") return [{ mode: "container/bridge" }];
     if (!isObject(ipAddress) && network !== "USER") return undefined;
-    const { networkName: name, labels } = asObject(ipAddress);
+    const { networkName: name, labels } = isObject(ipAddress) ? ipAddress : {};
     return [omitUndefined({ name, mode: "container", labels })];
 }
 
@@ -89,7 +89,7 @@ const dropEmpty = (list: Json[]): Json[] | undefined => (list.length > 0 ? list 
  * @param read may have deprecated fields
  */
 export function normalizeFields(read: JsonObject, server: MarathonFacts, base: string): App {
-    const id = absoluteId(asString(read["id"]), base);
+    const id = absoluteId(parseApp(read).id ?? "", base);
     const networks = fillNetworkNames(read["networks"] ?? convertNetworks(read) ?? [{ mode: "host" }], server);
     const isHost = networks.every(({ mode }) => mode === "host");
     const ports = read["portDefinitions"] ?? convertPorts(read["ports"]);

@@ -1,13 +1,5 @@
 /** Checks pods and returns their normal form. */
-import {
-    asString,
-    isObject,
-    type JsonObject,
-    asObject,
-    objectsIn,
-    omitUndefined,
-    formatValue,
-} from "../../common/json";
+import { type JsonObject, asObject, omitUndefined } from "../../common/json";
 import { readFields } from "../fields";
 import { type Finding, Findings } from "../finding";
 import { checkAutoscaled } from "./autoscaled";
@@ -31,9 +23,11 @@ import { checkContainer } from "./podContainer";
 import { podDialect, podFields } from "./podFields";
 import type { MarathonFacts } from "./server";
 import { checkPersistent } from "./volumeRules";
+import { parseApp, type ParsedApp, type PodContainer } from "./parsed";
+import type { CheckedDefinition } from "./rule";
 
 function normalizeFields(read: JsonObject, server: MarathonFacts, base: string): App {
-    const id = absoluteId(asString(read["id"]), base);
+    const id = absoluteId(parseApp(read).id ?? "", base);
     const scheduling = asObject(read["scheduling"]);
     const networks = fillNetworkNames(read["networks"], server);
     const normal = omitUndefined({
@@ -58,14 +52,14 @@ export function normalizePod(pod: unknown, server: MarathonFacts, base = "/"): A
 const hasDuplicates = (values: readonly unknown[]): boolean => new Set(values).size < values.length;
 
 /** Names and host ports must be unique in the whole pod. */
-function checkUniqueness(containers: readonly JsonObject[], findings: Findings): void {
+function checkUniqueness(containers: readonly PodContainer[], findings: Findings): void {
     const names = containers.map(({ name }) => name);
     if (hasDuplicates(names))
         findings.refuse("POD_CONTAINER_NAMES", "/containers", "two containers have the same name", {
             value: names,
             server: { error: "container names must be unique" },
         });
-    const endpoints = containers.flatMap((container) => objectsIn(container["endpoints"]));
+    const endpoints = containers.flatMap((container) => container.endpoints ?? []);
     const hostPorts = endpoints.map(({ hostPort }) => hostPort).filter((port) => port !== undefined && port !== 0);
     if (hasDuplicates(hostPorts))
         findings.refuse("POD_HOST_PORTS", "/", "two endpoints have the same host port", {
@@ -87,9 +81,14 @@ function checkUniqueness(containers: readonly JsonObject[], findings: Findings):
         });
 }
 
-function checkVolumes(pod: App, containers: readonly JsonObject[], server: MarathonFacts, findings: Findings): void {
-    const volumes = objectsIn(pod["volumes"]);
-    const mounted = containers.flatMap((container) => objectsIn(container["volumeMounts"]).map(({ name }) => name));
+function checkVolumes(
+    pod: ParsedApp,
+    containers: readonly PodContainer[],
+    server: MarathonFacts,
+    findings: Findings,
+): void {
+    const volumes = pod.volumes ?? [];
+    const mounted = containers.flatMap((container) => (container.volumeMounts ?? []).map(({ name }) => name));
     const names = volumes.map(({ name }) => name);
     if (hasDuplicates(names))
         findings.refuse("POD_VOLUME_NAMES", "/volumes", "two volumes have the same name", {
@@ -99,7 +98,7 @@ function checkVolumes(pod: App, containers: readonly JsonObject[], server: Marat
     volumes.forEach(({ name, persistent, secret }, index) => {
         const at = `/volumes(${index})`;
         checkPersistent("POD", persistent, at, server, findings);
-        checkSecretReference(secret, pod["secrets"], `${at}/secret`, findings);
+        checkSecretReference(secret, pod.secrets, `${at}/secret`, findings);
         if (!mounted.includes(name))
             findings.refuse("POD_VOLUME_UNUSED", at, "no container mounts this volume", {
                 value: name,
@@ -110,10 +109,10 @@ function checkVolumes(pod: App, containers: readonly JsonObject[], server: Marat
 }
 
 /** Persistent volumes keep a pod on its agent. */
-function checkResident(pod: App, findings: Findings): void {
+function checkResident(pod: ParsedApp, findings: Findings): void {
     if (!isResident(pod)) return;
-    const { unreachableStrategy, upgrade } = asObject(pod["scheduling"]);
-    if (isObject(unreachableStrategy))
+    const { unreachableStrategy, upgrade } = pod.scheduling ?? {};
+    if (typeof unreachableStrategy === "object")
         findings.refuse(
             "POD_UNREACHABLE_RESIDENT",
             "/scheduling/unreachableStrategy",
@@ -123,8 +122,8 @@ function checkResident(pod: App, findings: Findings): void {
                 server: { path: "/", error: "pods with persistent volumes need a disabled unreachableStrategy" },
             },
         );
-    const { maximumOverCapacity } = asObject(upgrade);
-    if (typeof maximumOverCapacity === "number" && maximumOverCapacity !== 0)
+    const { maximumOverCapacity } = upgrade ?? {};
+    if (maximumOverCapacity !== undefined && maximumOverCapacity > 0)
         findings.refuse(
             "POD_UPGRADE_RESIDENT",
             "/scheduling/upgrade/maximumOverCapacity",
@@ -133,12 +132,12 @@ function checkResident(pod: App, findings: Findings): void {
         );
 }
 
-function checkScheduling(pod: App, findings: Findings): void {
-    const { placement, unreachableStrategy } = asObject(pod["scheduling"]);
-    const { constraints, acceptedResourceRoles } = asObject(placement);
+function checkScheduling(pod: ParsedApp, findings: Findings): void {
+    const { placement, unreachableStrategy } = pod.scheduling ?? {};
+    const { constraints, acceptedResourceRoles } = placement ?? {};
     const at = "/scheduling/placement";
-    objectsIn(constraints).forEach(({ operator, value }, index) => {
-        const error = findConstraintError(formatValue(operator), typeof value === "string" ? value : undefined);
+    constraints?.forEach(({ operator, value }, index) => {
+        const error = findConstraintError(operator ?? "", value);
         if (error !== undefined)
             findings.refuse("POD_CONSTRAINT", `${at}/constraints(${index})`, error, {
                 value: { operator, value },
@@ -149,26 +148,30 @@ function checkScheduling(pod: App, findings: Findings): void {
     checkUnreachable(unreachableStrategy, "/scheduling/unreachableStrategy", findings);
 }
 
+function checkPodRules(pod: CheckedDefinition, server: MarathonFacts, findings: Findings): void {
+    checkAutoscaled("POD", pod, findings);
+    const containers = pod.containers ?? [];
+    checkUniqueness(containers, findings);
+    containers.forEach((container, index) => checkContainer(container, `/containers(${index})`, pod, server, findings));
+    checkEnvironment(pod.environment, pod.secrets, "/environment", findings);
+    checkSecretsFeature(pod.secrets, server, findings);
+    checkNetworkModes("POD_NETWORK", pod.networks ?? [], findings);
+    checkNetworkNames("POD_NETWORK", pod.networks ?? [], findings);
+    checkVolumes(pod, containers, server, findings);
+    checkResident(pod, findings);
+    if (pod.user === "") findings.refuse("POD_USER_EMPTY", "/user", "must not be empty", { fix: "remove it" });
+    checkRoles("POD", pod, server, findings);
+    checkScheduling(pod, findings);
+}
+
 /** Checks a pod: reports every error at once, and returns the normal form. */
 export function inspectPod(pod: unknown, server: MarathonFacts, base = "/"): CheckedApp {
     const shape = new Findings();
     const read = readFields(podFields, pod, podDialect, shape);
     const normal = normalizeFields(read, server, base);
     const rules = new Findings();
-    checkPathId("POD", read["id"], normal.id, rules);
-    checkAutoscaled("POD", normal, rules);
-    const containers = objectsIn(normal["containers"]);
-    checkUniqueness(containers, rules);
-    containers.forEach((container, index) => checkContainer(container, `/containers(${index})`, normal, server, rules));
-    checkEnvironment(normal["environment"], normal["secrets"], "/environment", rules);
-    checkSecretsFeature(normal["secrets"], server, rules);
-    checkNetworkModes("POD_NETWORK", objectsIn(normal["networks"]), rules);
-    checkNetworkNames("POD_NETWORK", objectsIn(normal["networks"]), rules);
-    checkVolumes(normal, containers, server, rules);
-    checkResident(normal, rules);
-    if (normal["user"] === "") rules.refuse("POD_USER_EMPTY", "/user", "must not be empty", { fix: "remove it" });
-    checkRoles("POD", normal, server, rules);
-    checkScheduling(normal, rules);
+    checkPathId("POD", parseApp(read).id, normal.id, rules);
+    checkPodRules({ ...parseApp(normal), id: normal.id }, server, rules);
     return { findings: joinFindings(pod, shape, rules), normal };
 }
 

@@ -1,25 +1,24 @@
 /** Checks the containers of pods. After `PodsValidation.scala` of Marathon 1.11. */
-import { type Json, type JsonObject, asObject, formatValue, isObject, objectsIn } from "../../common/json";
 import type { Findings } from "../finding";
 import { checkEnvironment, checkSecretReference, checkTimeout, checkUri } from "./commonRules";
-import type { App } from "./normalizeApp";
 import type { MarathonFacts } from "./server";
+import type { Network, ParsedApp, PodContainer, PodEndpoint } from "./parsed";
 
 /**
  * Checks a container of a pod.
  * @param at its path in the pod
  */
 export function checkContainer(
-    container: JsonObject,
+    container: PodContainer,
     at: string,
-    pod: App,
+    pod: ParsedApp,
     server: MarathonFacts,
     findings: Findings,
 ): void {
-    const endpoints = objectsIn(container["endpoints"]);
-    const networks = objectsIn(pod["networks"]);
+    const endpoints = container.endpoints ?? [];
+    const networks = pod.networks ?? [];
     // PortDiscovery.scala takes no network for a container network, and its exception ends the launch queue.
-    if (endpoints.length > 0 && Array.isArray(pod["networks"] ?? []) && networks.length === 0)
+    if (endpoints.length > 0 && networks.length === 0)
         findings.refuse(
             "POD_NETWORK_MISSING",
             `${at}/endpoints`,
@@ -28,37 +27,36 @@ export function checkContainer(
         );
     endpoints.forEach((endpoint, index) => checkEndpoint(endpoint, `${at}/endpoints(${index})`, networks, findings));
     checkMounts(container, at, pod, findings);
-    for (const kind of ["healthCheck", "check"]) checkHealth(container[kind], endpoints, `${at}/${kind}`, findings);
-    checkEnvironment(container["environment"], pod["secrets"], `${at}/environment`, findings);
-    objectsIn(container["artifacts"]).forEach(({ uri }, index) =>
-        checkUri("POD", uri, `${at}/artifacts(${index})/uri`, findings),
-    );
+    for (const kind of ["healthCheck", "check"] as const)
+        checkHealth(container[kind], endpoints, `${at}/${kind}`, findings);
+    checkEnvironment(container.environment, pod.secrets, `${at}/environment`, findings);
+    container.artifacts?.forEach(({ uri }, index) => checkUri("POD", uri, `${at}/artifacts(${index})/uri`, findings));
     const credentials = `${at}/image/pullConfig`;
-    const { secret } = asObject(asObject(container["image"])["pullConfig"]);
-    checkSecretReference(secret, pod["secrets"], `${credentials}/secret`, findings, credentials);
+    const { secret } = container.image?.pullConfig ?? {};
+    checkSecretReference(secret, pod.secrets, `${credentials}/secret`, findings, credentials);
     checkLimits(container, at, pod, findings);
-    const { mem, gpus } = asObject(container["resources"]);
+    const { mem, gpus } = container.resources ?? {};
     if (mem === 0) findings.refuse("POD_MEM_ZERO", `${at}/resources/mem`, "must be more than 0 MiB");
-    if (typeof gpus === "number" && gpus > 0 && !server.features.includes("gpu_resources"))
+    if (gpus !== undefined && gpus > 0 && !server.features.includes("gpu_resources"))
         findings.refuse("POD_GPUS_OFF", `${at}/resources/gpus`, "this Marathon does not support GPUs", {
             fix: "start Marathon with --enable_features gpu_resources",
             server: { error: "gpu resources are not enabled" },
         });
-    if (container["exec"] === undefined && container["image"] === undefined)
+    if (container.exec === undefined && container.image === undefined)
         findings.warn("POD_NOTHING_TO_RUN", at, "has neither a command nor an image: there is nothing to run");
 }
 
-function checkLimits(container: JsonObject, at: string, pod: App, findings: Findings): void {
-    const limits = asObject(container["resourceLimits"]);
-    if (pod["legacySharedCgroups"] === true && Object.keys(limits).length > 0)
+function checkLimits(container: PodContainer, at: string, pod: ParsedApp, findings: Findings): void {
+    const limits = container.resourceLimits ?? {};
+    if (pod.legacySharedCgroups === true && Object.keys(limits).length > 0)
         findings.refuse("POD_LIMITS_SHARED", `${at}/resourceLimits`, "this pod's containers share their cgroup", {
             fix: "remove legacySharedCgroups",
             server: { error: "not supported with legacySharedCgroups" },
         });
-    for (const name of ["cpus", "mem"]) {
+    for (const name of ["cpus", "mem"] as const) {
         const limit = limits[name];
-        const request = asObject(container["resources"])[name];
-        if (typeof limit === "number" && typeof request === "number" && limit < request)
+        const request = container.resources?.[name];
+        if (typeof limit === "number" && request !== undefined && limit < request)
             findings.refuse("POD_LIMIT", `${at}/resourceLimits/${name}`, `is less than the container's ${name}`, {
                 value: limit,
                 allowed: `${request} or more, or "unlimited"`,
@@ -67,11 +65,10 @@ function checkLimits(container: JsonObject, at: string, pod: App, findings: Find
     }
 }
 
-function checkEndpoint(endpoint: JsonObject, at: string, networks: readonly JsonObject[], findings: Findings): void {
-    const { containerPort, hostPort, protocol, networkNames } = endpoint;
+function checkEndpoint(endpoint: PodEndpoint, at: string, networks: readonly Network[], findings: Findings): void {
+    const { containerPort, hostPort, protocol = [], networkNames: used = [] } = endpoint;
     const isHost = networks.every(({ mode }) => mode === "host");
-    const known = networks.map(({ name }) => formatValue(name)).filter(Boolean);
-    const used = Array.isArray(networkNames) ? networkNames.map(formatValue) : [];
+    const known = networks.map(({ name }) => name ?? "").filter(Boolean);
     for (const name of used.filter((other) => !known.includes(other)))
         findings.refuse("POD_ENDPOINT_NETWORK", `${at}/networkNames`, "the pod has no network of that name", {
             value: name,
@@ -90,7 +87,7 @@ function checkEndpoint(endpoint: JsonObject, at: string, networks: readonly Json
             fix: "use hostPort",
             server: { error: "is not allowed in the host's network" },
         });
-    if (Array.isArray(protocol) && new Set(protocol).size < protocol.length)
+    if (new Set(protocol).size < protocol.length)
         findings.refuse("POD_PROTOCOL", `${at}/protocol`, "names a protocol twice", {
             value: protocol,
             server: { error: "protocols must be unique" },
@@ -104,7 +101,7 @@ function checkEndpoint(endpoint: JsonObject, at: string, networks: readonly Json
             fix: "set it to 0 to let the server assign one",
             server: { error: "is required when using host-mode networking" },
         });
-    for (const name of Array.isArray(protocol) ? protocol : [])
+    for (const name of protocol)
         if (name !== "tcp" && name !== "udp")
             findings.warn("POD_PROTOCOL", `${at}/protocol`, "is not a protocol whose ports can be mapped", {
                 value: name,
@@ -112,10 +109,10 @@ function checkEndpoint(endpoint: JsonObject, at: string, networks: readonly Json
             });
 }
 
-function checkMounts(container: JsonObject, at: string, pod: App, findings: Findings): void {
-    const volumes = objectsIn(pod["volumes"]).map(({ name }) => formatValue(name));
-    objectsIn(container["volumeMounts"]).forEach(({ name }, index) => {
-        if (!volumes.includes(formatValue(name)))
+function checkMounts(container: PodContainer, at: string, pod: ParsedApp, findings: Findings): void {
+    const volumes = (pod.volumes ?? []).map(({ name }) => name ?? "");
+    container.volumeMounts?.forEach(({ name }, index) => {
+        if (!volumes.includes(name ?? ""))
             findings.refuse("POD_MOUNT", `${at}/volumeMounts(${index})/name`, "the pod has no volume of that name", {
                 value: name,
                 allowed: volumes.join(", ") || "add it under volumes",
@@ -124,18 +121,23 @@ function checkMounts(container: JsonObject, at: string, pod: App, findings: Find
     });
 }
 
-function checkHealth(check: Json | undefined, endpoints: readonly JsonObject[], at: string, findings: Findings): void {
-    if (!isObject(check)) return;
+function checkHealth(
+    check: PodContainer["check"],
+    endpoints: readonly PodEndpoint[],
+    at: string,
+    findings: Findings,
+): void {
+    if (check === undefined) return;
     checkTimeout("POD_CHECK_TIMEOUT", check, at, findings);
-    const kinds = ["http", "tcp", "exec"].filter((kind) => check[kind] !== undefined);
+    const kinds = (["http", "tcp", "exec"] as const).filter((kind) => check[kind] !== undefined);
     if (kinds.length !== 1)
         findings.refuse("POD_CHECK_KIND", at, "must have exactly one of http, tcp and exec", { value: kinds });
-    const names = endpoints.map(({ name }) => formatValue(name));
-    for (const kind of ["http", "tcp"]) {
+    const names = endpoints.map(({ name }) => name ?? "");
+    for (const kind of ["http", "tcp"] as const) {
         const target = check[kind];
-        if (isObject(target) && !names.includes(formatValue(target["endpoint"])))
+        if (target !== undefined && !names.includes(target.endpoint ?? ""))
             findings.refuse("POD_CHECK_ENDPOINT", `${at}/${kind}/endpoint`, "the container has no such endpoint", {
-                value: target["endpoint"],
+                value: target.endpoint,
                 allowed: names.join(", ") || "add an endpoint",
                 server: { path: `${at}/${kind}`, error: "contains invalid endpoint" },
             });

@@ -32,25 +32,25 @@ import { operators } from "./constraints";
 
 export const podDialect: Dialect = { code: "POD", server: "marathon", unknownKeys: "dropped" };
 
-const dnsName: Field = {
+const dnsName = {
     type: "text",
     pattern: /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/,
     allowed: "at most 63 lower-case letters, digits and hyphens",
     template: "refused",
     required: true,
-};
+} satisfies Field;
 const labels = mapField(text);
 const environment = mapField(variable);
 
 /** The fields of both health checks and Mesos checks. */
-const checkFields: Fields = {
+const checkFields = {
     http: objectField({ endpoint: requiredText, path: text, scheme: httpScheme }),
     tcp: objectField({ endpoint: requiredText }),
     exec: objectField({ command: taskCommand }),
     intervalSeconds: integerField(60),
     timeoutSeconds: integerField(20),
     delaySeconds: integerField(15),
-};
+} satisfies Fields;
 
 const endpoint = objectField({
     name: dnsName,
@@ -101,7 +101,7 @@ const container = objectField({
     tty: booleanField(),
 });
 
-const placement: Field = {
+const placement = {
     type: "object",
     fields: {
         constraints: listField(
@@ -114,11 +114,11 @@ const placement: Field = {
         acceptedResourceRoles: listField(text),
     },
     default: {},
-};
+} satisfies Field;
 
 const defaultBackoff = { backoff: 1, backoffFactor: 1.15, maxLaunchDelay: 300 };
 
-const scheduling: Field = {
+const scheduling = {
     type: "object",
     fields: {
         backoff: {
@@ -139,9 +139,9 @@ const scheduling: Field = {
         unreachableStrategy,
     },
     default: { backoff: defaultBackoff, placement: {}, killSelection: "YOUNGEST_FIRST" },
-};
+} satisfies Field;
 
-export const podFields: Fields = {
+export const podFields = {
     id: { ...pathId, required: true },
     labels,
     version: { type: "any", readOnly: true },
@@ -166,4 +166,4 @@ export const podFields: Fields = {
     linuxInfo: { type: "any" },
     // Set by the server on pods of older versions; removing it would change the pod.
     legacySharedCgroups: booleanField(),
-};
+} satisfies Fields;

@@ -1,45 +1,44 @@
 /** An instance with persistent volumes keeps what was reserved for it (residentUpdateIsValid of apps and pods in Marathon 1.11). */
-import { asObject, formatValue, type Json, objectsIn, UNKNOWN } from "../../common/json";
 import { classifyChange, isPod } from "./change";
 import { isResident } from "./defaults";
 import type { App } from "./normalizeApp";
+import { parseApp, type ParsedApp, type PodContainer } from "./parsed";
+import { isUnknownAt } from "../parse";
 
-type Values = readonly (Json | undefined)[];
+type Numbers = readonly (number | undefined)[];
 
-const formatSum = (amounts: Values): string | undefined =>
-    amounts.includes(UNKNOWN)
+const formatSum = (amounts: Numbers): string | undefined =>
+    amounts.includes(NaN)
         ? undefined
-        : String(Number(amounts.reduce<number>((sum, amount) => sum + Number(amount ?? 0), 0).toFixed(9)));
+        : String(Number(amounts.reduce<number>((sum, amount = 0) => sum + amount, 0).toFixed(9)));
 
-const formatPorts = (ports: Values): string | undefined =>
-    ports.includes(UNKNOWN)
+const formatPorts = (ports: Numbers): string | undefined =>
+    ports.includes(NaN)
         ? undefined
-        : `[${[...new Set(ports.filter((port) => typeof port === "number"))].sort((a, b) => a - b).join(", ")}]`;
+        : `[${[...new Set(ports.filter((port) => port !== undefined))].sort((a, b) => a - b).join(", ")}]`;
 
-function listHostPorts({ containers, container, portDefinitions }: App): Values {
-    const endpoints = objectsIn(containers).flatMap((part) => objectsIn(part["endpoints"]));
-    const mappings = [...endpoints, ...objectsIn(asObject(container)["portMappings"])];
-    return mappings.length > 0
-        ? mappings.map(({ hostPort }) => hostPort)
-        : objectsIn(portDefinitions).map(({ port }) => port);
+function listHostPorts({ containers = [], container, portDefinitions = [] }: ParsedApp): Numbers {
+    const mappings = [...containers.flatMap(({ endpoints = [] }) => endpoints), ...(container?.portMappings ?? [])];
+    return mappings.length > 0 ? mappings.map(({ hostPort }) => hostPort) : portDefinitions.map(({ port }) => port);
 }
 
 /** A value is undefined if the preview does not know it yet. Of a pod, only the sums count. */
 function describeReservation(definition: App): Record<string, string | undefined> {
-    const { executorResources, containers, requirePorts = false } = definition;
-    const parts = isPod(definition)
-        ? [executorResources, ...objectsIn(containers).map(({ resources }) => resources)]
-        : [definition];
-    const sum = (name: string): string | undefined => formatSum(parts.map((part) => asObject(part)[name]));
+    const parsed = parseApp(definition);
+    const { executorResources, containers = [], portDefinitions = [], requirePorts = false } = parsed;
+    const parts: PodContainer["resources"][] = isPod(definition)
+        ? [executorResources, ...containers.map(({ resources }) => resources)]
+        : [parsed];
+    const sum = (name: "cpus" | "mem" | "disk" | "gpus") => formatSum(parts.map((part) => part?.[name]));
     return {
         cpus: sum("cpus"),
         mem: sum("mem"),
         disk: sum("disk"),
         gpus: sum("gpus"),
-        ports: formatPorts(listHostPorts(definition)),
+        ports: formatPorts(listHostPorts(parsed)),
         // Marathon assigns another number to each port 0 of an app before it compares them.
-        "number of ports": String(objectsIn(definition["portDefinitions"]).length),
-        requirePorts: requirePorts === UNKNOWN ? undefined : formatValue(requirePorts),
+        "number of ports": String(portDefinitions.length),
+        requirePorts: isUnknownAt(definition, "/requirePorts") ? undefined : String(requirePorts),
     };
 }
 

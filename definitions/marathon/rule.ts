@@ -1,13 +1,15 @@
-import type { JsonObject } from "../../common/json";
 import type { Findings } from "../finding";
-import type { App } from "./normalizeApp";
 import type { MarathonFacts } from "./server";
+import type { ParsedApp } from "./parsed";
+
+/** The normal form of an app or a pod, for its rules. */
+export type CheckedDefinition = ParsedApp & { readonly id: string };
 
 export interface RuleInput {
     /** As read from the declaration; may have deprecated fields. */
-    readonly read: JsonObject;
+    readonly read: ParsedApp;
     /** Its normal form. */
-    readonly app: App;
+    readonly app: CheckedDefinition;
     readonly server: MarathonFacts;
 }
 

@@ -1,19 +1,19 @@
 /** Upgrade and unreachable strategies: what the server refuses, and what it accepts although no update could ever finish. */
-import { asNumber, isObject, asObject, type JsonObject } from "../../common/json";
 import type { Findings } from "../finding";
 import { instancesOf } from "./change";
 import { checkUnreachable } from "./commonRules";
 import { hasExternalVolumes, isResident } from "./defaults";
 import { fixedPortsOf } from "./demand";
-import type { App } from "./normalizeApp";
 import type { Rule } from "./rule";
 import { checkKillGrace } from "./taskRules";
 import { canExceedCount, isHealthIgnored, upgradeLimitsOf } from "./upgrade";
+import type { UpgradeStrategy } from "./parsed";
+import type { CheckedDefinition } from "./rule";
 
 /** Some apps must never run twice at the same time. */
-function checkSingleInstance(app: App, cause: string, findings: Findings): void {
-    const upgrade = asObject(app["upgradeStrategy"]);
-    for (const name of ["maximumOverCapacity", "minimumHealthCapacity"])
+function checkSingleInstance(app: CheckedDefinition, cause: string, findings: Findings): void {
+    const upgrade = app.upgradeStrategy ?? {};
+    for (const name of ["maximumOverCapacity", "minimumHealthCapacity"] as const)
         if (upgrade[name] !== 0)
             findings.refuse(
                 "APP_UPGRADE_SINGLE",
@@ -26,7 +26,7 @@ function checkSingleInstance(app: App, cause: string, findings: Findings): void 
                     server: { error: "got 1.0, expected 0.0" },
                 },
             );
-    const instances = asNumber(app["instances"]);
+    const { instances = 0 } = app;
     if (instances > 1)
         findings.refuse("APP_INSTANCES_SINGLE", "/instances", `must be at most 1 with ${cause}`, {
             value: instances,
@@ -35,9 +35,9 @@ function checkSingleInstance(app: App, cause: string, findings: Findings): void 
 }
 
 /** Persistent volumes keep a task on its agent. */
-function checkResident(app: App, findings: Findings): void {
-    const { maximumOverCapacity: overCapacity } = asObject(app["upgradeStrategy"]);
-    if (typeof overCapacity === "number" && overCapacity !== 0)
+function checkResident(app: CheckedDefinition, findings: Findings): void {
+    const { maximumOverCapacity: overCapacity } = app.upgradeStrategy ?? {};
+    if (overCapacity !== undefined && overCapacity > 0)
         findings.refuse(
             "APP_UPGRADE_RESIDENT",
             "/upgradeStrategy/maximumOverCapacity",
@@ -47,7 +47,12 @@ function checkResident(app: App, findings: Findings): void {
 }
 
 /** Strategies that leave no room for a new instance. */
-export function checkDeadlock(app: App, upgrade: JsonObject, path: string, findings: Findings): void {
+export function checkDeadlock(
+    app: CheckedDefinition,
+    upgrade: UpgradeStrategy,
+    path: string,
+    findings: Findings,
+): void {
     const instances = instancesOf(app);
     const { minHealthy, extra } = upgradeLimitsOf(app);
     if (extra !== 0 || instances === 0) return;
@@ -59,7 +64,7 @@ export function checkDeadlock(app: App, upgrade: JsonObject, path: string, findi
             `Marathon 1.11 never starts an update with this strategy and these checks: up first stops ${Math.max(1, instances - minHealthy)} of ${instances} instances, and a restart in Marathon itself hangs`,
             { value: upgrade, fix: "use a health check that Mesos runs: MESOS_HTTP, MESOS_TCP or COMMAND" },
         );
-    else if (needsAll && upgrade["maximumOverCapacity"] === 0)
+    else if (needsAll && upgrade.maximumOverCapacity === 0)
         findings.warn(
             "APP_UPGRADE_TIGHT",
             path,
@@ -69,13 +74,13 @@ export function checkDeadlock(app: App, upgrade: JsonObject, path: string, findi
 }
 
 export function checkFixedPorts(
-    app: App,
+    app: CheckedDefinition,
     ports: readonly number[],
-    upgrade: JsonObject,
+    upgrade: UpgradeStrategy,
     path: string,
     findings: Findings,
 ): void {
-    if (ports.length === 0 || upgrade["minimumHealthCapacity"] !== 1 || instancesOf(app) === 0) return;
+    if (ports.length === 0 || upgrade.minimumHealthCapacity !== 1 || instancesOf(app) === 0) return;
     const field = path.slice(1).replaceAll("/", ".");
     findings.warn(
         "APP_FIXED_PORT",
@@ -86,11 +91,11 @@ export function checkFixedPorts(
 }
 
 export const checkStrategies: Rule = ({ read, app }, findings) => {
-    const isSingle = asObject(app["labels"])["MARATHON_SINGLE_INSTANCE_APP"] === "true";
+    const isSingle = app.labels?.["MARATHON_SINGLE_INSTANCE_APP"] === "true";
     if (isSingle) checkSingleInstance(app, "the label MARATHON_SINGLE_INSTANCE_APP", findings);
     else if (hasExternalVolumes(app)) checkSingleInstance(app, "an external volume", findings);
     else if (isResident(app)) checkResident(app, findings);
-    if (isResident(app) && isObject(app["unreachableStrategy"]))
+    if (isResident(app) && typeof app.unreachableStrategy === "object")
         findings.refuse(
             "APP_UNREACHABLE_RESIDENT",
             "/unreachableStrategy",
@@ -100,10 +105,10 @@ export const checkStrategies: Rule = ({ read, app }, findings) => {
                 server: { path: "/", error: "unreachableStrategy must be disabled for resident tasks" },
             },
         );
-    checkDeadlock(app, asObject(app["upgradeStrategy"]), "/upgradeStrategy", findings);
-    checkFixedPorts(app, fixedPortsOf(app), asObject(app["upgradeStrategy"]), "/upgradeStrategy", findings);
-    checkUnreachable(app["unreachableStrategy"], "/unreachableStrategy", findings);
-    if (read["residency"] !== undefined && !isResident(app))
+    checkDeadlock(app, app.upgradeStrategy ?? {}, "/upgradeStrategy", findings);
+    checkFixedPorts(app, fixedPortsOf(app), app.upgradeStrategy ?? {}, "/upgradeStrategy", findings);
+    checkUnreachable(app.unreachableStrategy, "/unreachableStrategy", findings);
+    if (read.residency !== undefined && !isResident(app))
         findings.warn("APP_RESIDENCY", "/residency", "has no effect without a persistent volume: dropped");
-    checkKillGrace(app["taskKillGracePeriodSeconds"], "/taskKillGracePeriodSeconds", findings);
+    checkKillGrace(app.taskKillGracePeriodSeconds, "/taskKillGracePeriodSeconds", findings);
 };

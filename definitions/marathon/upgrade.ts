@@ -1,10 +1,11 @@
 /** The arithmetic of an update, after TaskReplaceActor.computeRestartStrategy in Marathon 1.11. */
-import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import { asObject, type JsonObject } from "../../common/json";
 import { instancesOf, isPod } from "./change";
 import { isResident } from "./defaults";
 import { demandOfApp, demandOfPod } from "./demand";
 import type { App } from "./normalizeApp";
 import { isAtLeast, type MarathonFacts, plainMarathon } from "./server";
+import { parseApp } from "./parsed";
 
 /** The same definition with another number of instances. */
 export function withInstances(definition: App, instances: number): App {
@@ -16,29 +17,32 @@ export function withInstances(definition: App, instances: number): App {
 
 /** How many instances must stay healthy during an update, and how many may run beyond the declared ones. */
 export function upgradeLimitsOf(definition: JsonObject): { minHealthy: number; extra: number } {
-    const strategy = asObject(definition["scheduling"])["upgrade"] ?? definition["upgradeStrategy"];
-    const { minimumHealthCapacity = 1, maximumOverCapacity = 1 } = asObject(strategy);
+    const { scheduling, upgradeStrategy } = parseApp(definition);
+    const { minimumHealthCapacity = 1, maximumOverCapacity = 1 } = scheduling?.upgrade ?? upgradeStrategy ?? {};
     const instances = instancesOf(definition);
     return {
-        minHealthy: Math.ceil(instances * Number(minimumHealthCapacity)),
-        extra: isResident(definition) ? 0 : Math.floor(instances * (1 + Number(maximumOverCapacity))) - instances,
+        minHealthy: Math.ceil(instances * minimumHealthCapacity),
+        extra: isResident(definition) ? 0 : Math.floor(instances * (1 + maximumOverCapacity)) - instances,
     };
 }
 
 /** Whether Mesos runs a health check of the app or pod. When an update begins, Marathon knows only these results. */
-export const hasMesosCheck = ({ healthChecks, containers }: JsonObject): boolean =>
-    objectsIn(healthChecks).some(({ protocol }) => /^(MESOS_|COMMAND)/.test(asString(protocol))) ||
-    objectsIn(containers).some(({ healthCheck }) => healthCheck !== undefined);
+export function hasMesosCheck(definition: JsonObject): boolean {
+    const { healthChecks = [], containers = [] } = parseApp(definition);
+    return (
+        healthChecks.some(({ protocol = "" }) => /^(MESOS_|COMMAND)/.test(protocol)) ||
+        containers.some(({ healthCheck }) => healthCheck !== undefined)
+    );
+}
 
 export const hasHealthCheck = (definition: JsonObject): boolean =>
-    objectsIn(definition["healthChecks"]).length > 0 || hasMesosCheck(definition);
+    parseApp(definition).healthChecks?.[0] !== undefined || hasMesosCheck(definition);
 
 /** Whether an update takes even healthy instances of this definition for unhealthy (Instance.consideredHealthy). */
-export const isHealthIgnored = (definition: JsonObject): boolean =>
-    !hasMesosCheck(definition) &&
-    (hasHealthCheck(definition) ||
-        definition["check"] !== undefined ||
-        objectsIn(definition["readinessChecks"]).length > 0);
+export function isHealthIgnored(definition: JsonObject): boolean {
+    const { healthChecks = [], check, readinessChecks = [] } = parseApp(definition);
+    return !hasMesosCheck(definition) && (healthChecks.length > 0 || check !== undefined || readinessChecks.length > 0);
+}
 
 /** Whether more instances than declared may run: volumes, fixed ports and some constraints limit their number. */
 export function canExceedCount(definition: App): boolean {

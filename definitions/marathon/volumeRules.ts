@@ -1,18 +1,19 @@
 /** Volumes and containers of apps. */
-import { type Json, type JsonObject, isObject, asObject, objectsIn } from "../../common/json";
+import { isObject } from "../../common/json";
 import type { Findings } from "../finding";
 import { checkSecretReference, type Kind } from "./commonRules";
 import { isRegex } from "./constraints";
 import { volumesOf } from "./defaults";
 import type { Rule, RuleInput } from "./rule";
 import type { MarathonFacts } from "./server";
+import type { Volume } from "./parsed";
 
 /** Constraints of a volume choose a disk by its path. */
-function findVolumeConstraintError(constraint: Json): string | undefined {
-    const [field, operator, value, ...more] = Array.isArray(constraint) ? constraint : [];
+function findVolumeConstraintError(constraint: readonly string[]): string | undefined {
+    const [field, operator, value, ...more] = constraint;
     if (field !== "path") return "only the path of a disk can be chosen";
     if (operator !== "LIKE" && operator !== "UNLIKE") return "only LIKE and UNLIKE can choose a path";
-    if (typeof value !== "string" || more.length > 0) return "needs one regular expression";
+    if (value === undefined || more.length > 0) return "needs one regular expression";
     return isRegex(value) ? undefined : "is not a valid regular expression";
 }
 
@@ -22,15 +23,15 @@ function findVolumeConstraintError(constraint: Json): string | undefined {
  */
 export function checkPersistent(
     kind: Kind,
-    persistent: Json | undefined,
+    persistent: Volume["persistent"],
     volume: string,
     server: MarathonFacts,
     findings: Findings,
 ): void {
-    if (!isObject(persistent)) return;
+    if (persistent === undefined) return;
     const at = `${volume}/persistent`;
-    const { size, maxSize, type, constraints } = persistent;
-    if (typeof size === "number" && size <= 0)
+    const { size, maxSize, type, constraints: all = [] } = persistent;
+    if (size !== undefined && size <= 0)
         findings.refuse("APP_VOLUME_SIZE", `${at}/size`, "must be more than 0 MiB", {
             value: size,
             server: { error: `got ${size}, expected more than 0` },
@@ -40,13 +41,12 @@ export function checkPersistent(
             value: maxSize,
             server: { path: at, error: "Constraints on maxSize must be set only for mount disks" },
         });
-    if (type === "mount" && typeof maxSize === "number" && typeof size === "number" && maxSize <= size)
+    if (type === "mount" && maxSize !== undefined && size !== undefined && maxSize <= size)
         findings.refuse("APP_VOLUME_MAX", `${at}/maxSize`, "must be more than the size", {
             value: maxSize,
             allowed: `more than ${size}`,
             server: { path: at, error: "maxSize must exceed size" },
         });
-    const all = Array.isArray(constraints) ? constraints : [];
     if (all.length > 0 && type === "root")
         findings.refuse("APP_VOLUME_CONSTRAINTS", `${at}/constraints`, "a volume of type root has no constraints", {
             server: { path: at, error: "Constraints on root volumes are not supported" },
@@ -69,7 +69,7 @@ export function checkPersistent(
         );
 }
 
-function checkVolume(volume: JsonObject, at: string, { app, server }: RuleInput, findings: Findings): void {
+function checkVolume(volume: Volume, at: string, { app, server }: RuleInput, findings: Findings): void {
     const { hostPath, mode, persistent, external, secret } = volume;
     const kinds = [hostPath, persistent, external, secret].filter((kind) => kind !== undefined);
     if (kinds.length !== 1)
@@ -82,18 +82,18 @@ function checkVolume(volume: JsonObject, at: string, { app, server }: RuleInput,
             server: { stage: 0, error: `'mode' is undefined on object: ${JSON.stringify(volume)}` },
         });
     checkPersistent("APP", persistent, at, server, findings);
-    if (isObject(persistent)) checkPersistentMount(volume, at, findings);
-    if (isObject(external)) checkExternal(external, at, { app, server }, findings);
-    checkSecretReference(secret, app["secrets"], `${at}/secret`, findings, at);
+    if (persistent !== undefined) checkPersistentMount(volume, at, findings);
+    if (external !== undefined) checkExternal(external, at, { app, server }, findings);
+    checkSecretReference(secret, app.secrets, `${at}/secret`, findings, at);
 }
 
-function checkPersistentMount({ mode, containerPath }: JsonObject, at: string, findings: Findings): void {
+function checkPersistentMount({ mode, containerPath }: Volume, at: string, findings: Findings): void {
     if (mode === "RO")
         findings.refuse("APP_VOLUME_MODE", `${at}/mode`, "a persistent volume must be writable", {
             allowed: "RW",
             server: { error: 'must be set to "RW"' },
         });
-    if (typeof containerPath === "string" && (containerPath.includes("/") || [".", ".."].includes(containerPath)))
+    if (containerPath !== undefined && (containerPath.includes("/") || [".", ".."].includes(containerPath)))
         findings.refuse("APP_VOLUME_PATH", `${at}/containerPath`, "must be a name without slashes in the sandbox", {
             value: containerPath,
             fix: "add a second volume with this name as hostPath and the desired containerPath",
@@ -104,7 +104,7 @@ function checkPersistentMount({ mode, containerPath }: JsonObject, at: string, f
 const driverOption = "dvdi/driver";
 
 function checkExternal(
-    external: JsonObject,
+    external: NonNullable<Volume["external"]>,
     at: string,
     { app, server }: Pick<RuleInput, "app" | "server">,
     findings: Findings,
@@ -117,16 +117,16 @@ function checkExternal(
                 error: "Feature external_volumes is not enabled. Enable with --enable_features external_volumes)",
             },
         });
-    if (external["provider"] !== "dvdi") return;
-    if (external["name"] === undefined)
+    if (external.provider !== "dvdi") return;
+    if (external.name === undefined)
         findings.refuse("APP_EXTERNAL_NAME", `${at}/external/name`, "a dvdi volume needs a name", {
             server: { error: "not defined" },
         });
-    if (asObject(external["options"])[driverOption] === undefined)
+    if (!isObject(external.options) || external.options[driverOption] === undefined)
         findings.refuse("APP_EXTERNAL_DRIVER", `${at}/external/options`, `a dvdi volume needs ${driverOption}`, {
             server: { path: `${at}/external/options/"${driverOption}"`, error: "not defined" },
         });
-    if (asObject(app["container"])["type"] === "DOCKER" && external["size"] !== undefined)
+    if (app.container?.type === "DOCKER" && external.size !== undefined)
         findings.refuse("APP_EXTERNAL_SIZE", `${at}/external/size`, "has no effect on volumes of Docker containers", {
             fix: "remove it, and create the volume in that size",
             server: { error: "must be undefined for Docker containers" },
@@ -134,14 +134,14 @@ function checkExternal(
 }
 
 function checkContainer({ app }: RuleInput, findings: Findings): void {
-    const { type, docker, appc } = asObject(app["container"]);
-    const { parameters, privileged, pullConfig } = asObject(docker);
-    if (type === "DOCKER" && !isObject(docker))
+    const { type, docker, appc } = app.container ?? {};
+    const { parameters, privileged, pullConfig } = docker ?? {};
+    if (type === "DOCKER" && docker === undefined)
         findings.refuse("APP_DOCKER_MISSING", "/container/docker", "container type DOCKER needs docker.image", {
             fix: 'add docker, or set type to "MESOS"',
             server: { error: "not defined" },
         });
-    if (type === "DOCKER" && isObject(appc))
+    if (type === "DOCKER" && appc !== undefined)
         findings.refuse("APP_APPC", "/container/appc", "is only for container type MESOS", {
             server: { error: "must be empty" },
         });
@@ -151,9 +151,9 @@ function checkContainer({ app }: RuleInput, findings: Findings): void {
         });
     if (type === "MESOS") {
         const at = "/container/docker/pullConfig";
-        checkSecretReference(asObject(pullConfig)["secret"], app["secrets"], `${at}/secret`, findings, at);
+        checkSecretReference(pullConfig?.secret, app.secrets, `${at}/secret`, findings, at);
     }
-    if (type === "MESOS" && (objectsIn(parameters).length > 0 || privileged === true))
+    if (type === "MESOS" && ((parameters ?? []).length > 0 || privileged === true))
         findings.warn(
             "APP_DOCKER_ONLY",
             "/container/docker",
@@ -164,11 +164,11 @@ function checkContainer({ app }: RuleInput, findings: Findings): void {
 export const checkVolumes: Rule = (input, findings) => {
     const volumes = volumesOf(input.app);
     volumes.forEach((volume, index) => checkVolume(volume, `/container/volumes(${index})`, input, findings));
-    const names = volumes.map(({ external }) => asObject(external)["name"]).filter((name) => name !== undefined);
+    const names = volumes.map(({ external }) => external?.name).filter((name) => name !== undefined);
     if (new Set(names).size < names.length)
         findings.refuse("APP_EXTERNAL_NAME", "/container/volumes", "two external volumes have the same name", {
             value: names,
             server: { error: "external volumes must have different names" },
         });
-    if (isObject(input.app["container"])) checkContainer(input, findings);
+    if (input.app.container !== undefined) checkContainer(input, findings);
 };

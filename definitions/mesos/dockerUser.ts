@@ -1,4 +1,6 @@
-import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import type { JsonObject } from "../../common/json";
+import { parseApp } from "../marathon/parsed";
+import { parseJob } from "../metronome/parsed";
 
 /**
  * Mesos gives a task's sandbox to the task's user, but does not pass that user on to Docker (src/docker/docker.cpp). A name would
@@ -17,9 +19,10 @@ export const IMAGE_USER_PARAMETER = { key: "user", value: "image-user" } as cons
  */
 export function adviseOnDockerUser(definition: JsonObject, defaultUser: string): string | undefined {
     const field = "run" in definition ? "run" : "container";
-    const parameters = objectsIn(asObject(asObject(definition[field])["docker"])["parameters"]);
+    const [{ run }, app] = [parseJob(definition), parseApp(definition)];
+    const parameters = (run ?? app.container)?.docker?.parameters ?? [];
     if (!parameters.some(({ key, value }) => key === "user" && value === TASK_USER_PARAMETER.value)) return undefined;
-    const user = asString(asObject(definition["run"] ?? definition)["user"]) || defaultUser || "its framework's user";
+    const user = (run ?? app).user || defaultUser || "its framework's user";
     if (user === "root") return undefined;
     return `the container runs as ${user}; if its image must start as root, add \`{key: user, value: ${IMAGE_USER_PARAMETER.value}}\` to ${field}.docker.parameters`;
 }

@@ -3,7 +3,8 @@
  * every job whose dependencies finish next. The watcher of that job then fails, and restarts with the definition that it first had.
  * Any change of a schedule is an update of its job; creating or deleting a job is not.
  */
-import { formatValue, type JsonObject, objectsIn } from "../../common/json";
+import { formatValue, type JsonObject } from "../../common/json";
+import { parseJob } from "./parsed";
 
 /** Jobs with dependencies, after an update of any job. */
 export interface DependentJobs {
@@ -13,8 +14,8 @@ export interface DependentJobs {
     readonly replaced: readonly string[];
 }
 
-export const dependenciesOf = ({ dependencies }: JsonObject): string[] =>
-    objectsIn(dependencies).map(({ id }) => formatValue(id));
+export const dependenciesOf = (job: JsonObject): string[] =>
+    (parseJob(job).dependencies ?? []).map(({ id = "" }) => id);
 
 /**
  * Only one job can be updated last. It is one that needs none of the other dependent jobs, so that they at least run in order.

@@ -22,13 +22,13 @@ import type { Dialect, Field, Fields } from "../fields";
 export const jobDialect: Dialect = { code: "JOB", server: "metronome", unknownKeys: "refused" };
 export const scheduleDialect: Dialect = { code: "SCHEDULE", server: "metronome", unknownKeys: "dropped" };
 
-const jobId: Field = {
+const jobId = {
     type: "text",
     pattern: /^([a-z0-9]+(-+[a-z0-9]+)*)(\.([a-z0-9]+(-+[a-z0-9]+)*))*$/,
     allowed: "lower-case letters, digits and hyphens in parts between dots, e.g. backup.nightly-1",
     template: "refused",
     required: true,
-};
+} satisfies Field;
 
 const constraint = objectField({
     attribute: { ...literalText, required: true },
@@ -69,7 +69,7 @@ const network = objectField({
     labels: mapField(text),
 });
 
-const run: Fields = {
+const run = {
     cpus: { type: "number", min: 0.01, required: true },
     mem: { type: "number", min: 32, required: true },
     disk: { type: "number", min: 0, required: true },
@@ -100,9 +100,9 @@ const run: Fields = {
     },
     taskKillGracePeriodSeconds: { type: "number", min: 0 },
     networks: shownListField(network),
-};
+} satisfies Fields;
 
-export const jobFields: Fields = {
+export const jobFields = {
     id: jobId,
     description: text,
     labels: shownMapField(text),
@@ -110,9 +110,9 @@ export const jobFields: Fields = {
     run: { type: "object", fields: run, required: true },
     // Checked with the table of schedules.
     schedules: listField({ type: "any" }),
-};
+} satisfies Fields;
 
-export const scheduleFields: Fields = {
+export const scheduleFields = {
     id: {
         type: "text",
         pattern: /^[a-z0-9][a-z0-9-]*[a-z0-9]+$/,
@@ -126,4 +126,4 @@ export const scheduleFields: Fields = {
     concurrencyPolicy: enumField(["ALLOW", "FORBID"], "ALLOW"),
     enabled: booleanField(true),
     nextRunAt: { type: "any", readOnly: true },
-};
+} satisfies Fields;

@@ -1,11 +1,15 @@
 /** Checks jobs and returns their normal form. */
-import { asString, isObject, type JsonObject, asObject, objectsIn, omitKeys, formatValue } from "../../common/json";
+import { isObject, type JsonObject, asObject, objectsIn, omitKeys } from "../../common/json";
 import { type Dependent, findCycles } from "../cycles";
 import { readFields } from "../fields";
 import { type Finding, Findings } from "../finding";
 import { isRegex } from "../marathon/constraints";
 import { jobDialect, jobFields } from "./fields";
 import { checkSchedule } from "./schedule";
+import { dependenciesOf } from "./dependents";
+import { parseJob, type RunSettings } from "./parsed";
+import { isUnknownAt } from "../parse";
+import type { Network, Volume } from "../marathon/parsed";
 
 /** A job in its normal form, without its schedules. */
 export type Job = JsonObject & { id: string };
@@ -29,7 +33,7 @@ function normalizeFields(read: JsonObject): Job {
     );
     return {
         ...omitKeys(read, "schedules"),
-        id: asString(read["id"]),
+        id: parseJob(read).id ?? "",
         run: { ...run, placement: { ...placement, constraints } },
     };
 }
@@ -39,7 +43,7 @@ export function normalizeJob(job: unknown): Job {
     return normalizeFields(readFields(jobFields, omitReports(job), jobDialect, new Findings()));
 }
 
-function checkCommand({ cmd, args, docker, ucr, gpus, user }: JsonObject, findings: Findings): void {
+function checkCommand({ cmd, args, docker, ucr, gpus, user }: RunSettings, findings: Findings): void {
     const refuse = (code: string, path: string, message: string, error: string): void =>
         findings.refuse(code, path, message, { server: { path: "/run", error } });
     if (cmd === undefined && docker === undefined && ucr === undefined)
@@ -56,7 +60,7 @@ function checkCommand({ cmd, args, docker, ucr, gpus, user }: JsonObject, findin
             "has both docker and ucr",
             "Either Docker or UCR should be provided, but not both",
         );
-    if (cmd !== undefined && Array.isArray(args) && args.length > 0)
+    if (cmd !== undefined && args !== undefined && args.length > 0)
         findings.refuse("JOB_CMD_AND_ARGS", "/run/args", "has no effect together with cmd", {
             fix: "keep one of them",
         });
@@ -66,12 +70,10 @@ function checkCommand({ cmd, args, docker, ucr, gpus, user }: JsonObject, findin
 }
 
 /** Metronome refuses secrets that are used but not declared, and the reverse. */
-function checkSecrets({ env, volumes, secrets }: JsonObject, findings: Findings): void {
-    const references = [...Object.values(asObject(env)), ...objectsIn(volumes)].map(
-        (value) => asObject(value)["secret"],
-    );
-    const used = new Set(references.filter((name) => name !== undefined).map(formatValue));
-    const declared = Object.keys(asObject(secrets));
+function checkSecrets({ env, volumes, secrets }: RunSettings, findings: Findings): void {
+    const references = [...Object.values(env ?? {}), ...(volumes ?? [])];
+    const used = new Set(references.flatMap((value) => (typeof value === "string" ? [] : (value.secret ?? []))));
+    const declared = Object.keys(secrets ?? {});
     for (const name of used)
         if (!declared.includes(name))
             findings.refuse("JOB_SECRET_UNDEFINED", "/run/secrets", `the secret ${name} is used but not declared`, {
@@ -90,16 +92,20 @@ function checkSecrets({ env, volumes, secrets }: JsonObject, findings: Findings)
             });
 }
 
-function checkConstraint({ operator, value }: JsonObject, at: string, findings: Findings): void {
+function checkConstraint(
+    { operator, value }: { operator?: string; value?: string },
+    at: string,
+    findings: Findings,
+): void {
     if (value === undefined) findings.refuse("JOB_CONSTRAINT", at, "needs a value");
-    else if (operator !== "IS" && !isRegex(formatValue(value)))
+    else if (operator !== "IS" && !isRegex(value))
         findings.refuse("JOB_CONSTRAINT", at, "is not a valid regular expression: no agent would ever match", {
             value,
         });
 }
 
-function checkNetwork({ mode, name, labels }: JsonObject, at: string, findings: Findings): void {
-    if (mode === "host" && Object.keys(asObject(labels)).length > 0)
+function checkNetwork({ mode, name, labels }: Network, at: string, findings: Findings): void {
+    if (mode === "host" && Object.keys(labels ?? {}).length > 0)
         findings.refuse("JOB_NETWORK", `${at}/labels`, "the host's network has no labels", {
             server: { error: "must be empty for host network" },
         });
@@ -110,9 +116,9 @@ function checkNetwork({ mode, name, labels }: JsonObject, at: string, findings: 
 }
 
 /** After `JobRunSpec.scala` of Metronome 0.6. */
-function checkNetworks({ networks, docker, ucr }: JsonObject, findings: Findings): void {
+function checkNetworks({ networks, docker, ucr }: RunSettings, findings: Findings): void {
     // An invalid mode is refused by the field table.
-    const all = objectsIn(networks).filter(({ mode }) => mode !== undefined);
+    const all = (networks ?? []).filter(({ mode }) => mode !== undefined);
     const modes = new Set(all.map(({ mode }) => mode));
     const names = all.map(({ name }) => name).filter((name) => name !== undefined);
     const refuse = (message: string, error: string, fix?: string): void =>
@@ -133,7 +139,7 @@ function checkNetworks({ networks, docker, ucr }: JsonObject, findings: Findings
     if (new Set(names).size < names.length) refuse("has a network twice", "network names must be unique");
 }
 
-function checkVolume({ hostPath, mode, secret }: JsonObject, hasUcr: boolean, at: string, findings: Findings): void {
+function checkVolume({ hostPath, mode, secret }: Volume, hasUcr: boolean, at: string, findings: Findings): void {
     const isHost = hostPath !== undefined && mode !== undefined && secret === undefined;
     const isSecret = secret !== undefined && hostPath === undefined && mode === undefined;
     if (!isHost && !isSecret)
@@ -146,16 +152,16 @@ function checkVolume({ hostPath, mode, secret }: JsonObject, hasUcr: boolean, at
         });
 }
 
-function checkRun(run: JsonObject, findings: Findings): void {
+function checkRun(run: RunSettings, findings: Findings): void {
     checkCommand(run, findings);
     checkSecrets(run, findings);
-    objectsIn(asObject(run["placement"])["constraints"]).forEach((constraint, index) =>
+    run.placement?.constraints?.forEach((constraint, index) =>
         checkConstraint(constraint, `/run/placement/constraints(${index})`, findings),
     );
     checkNetworks(run, findings);
-    objectsIn(run["networks"]).forEach((network, index) => checkNetwork(network, `/run/networks(${index})`, findings));
-    objectsIn(run["volumes"]).forEach((volume, index) =>
-        checkVolume(volume, run["ucr"] !== undefined, `/run/volumes(${index})`, findings),
+    run.networks?.forEach((network, index) => checkNetwork(network, `/run/networks(${index})`, findings));
+    run.volumes?.forEach((volume, index) =>
+        checkVolume(volume, run.ucr !== undefined, `/run/volumes(${index})`, findings),
     );
 }
 
@@ -178,12 +184,10 @@ function checkSchedules(job: Job, schedules: readonly JsonObject[], now: number,
     });
 }
 
-const dependenciesOf = (job: Job): string[] => objectsIn(job["dependencies"]).map(({ id }) => formatValue(id));
-
 /** Checks a job and its schedules: reports every error at once, and returns the normal form. */
 export function inspectJob(job: unknown, now = Date.now()): CheckedJob {
     const shape = new Findings();
-    for (const key of reports.filter((report) => asObject(job)[report] !== undefined))
+    for (const key of reports.filter((report) => isObject(job) && job[report] !== undefined))
         shape.refuse("JOB_READ_ONLY", `/${key}`, "is reported by the server, not a setting", {
             fix: "remove it",
             server: { path: "", error: `Additional properties are not allowed but found '${key}'.` },
@@ -193,8 +197,8 @@ export function inspectJob(job: unknown, now = Date.now()): CheckedJob {
     const refused = shape.all.map(({ path }) => path);
     const rules = new Findings();
     // A command or image that was refused for its type is not missing.
-    if (isObject(read["run"]) && !refused.some((path) => /^\/run(\/(cmd|docker|ucr)|$)/.test(path)))
-        checkRun(asObject(normal["run"]), rules);
+    if (isObject(read.run) && !refused.some((path) => /^\/run(\/(cmd|docker|ucr)|$)/.test(path)))
+        checkRun(parseJob(normal).run ?? {}, rules);
     if (dependenciesOf(normal).includes(normal.id))
         rules.refuse("JOB_DEPENDS_ON_ITSELF", "/dependencies", "the job depends on itself", {
             server: { error: `Dependencies contain unknown jobs. unknown=[${normal.id}]` },
@@ -208,7 +212,7 @@ export function inspectJob(job: unknown, now = Date.now()): CheckedJob {
         });
     checkSchedules(normal, objectsIn(read["schedules"]), now, rules);
     const isConsequence = ({ path: at }: Finding): boolean =>
-        refused.some((path) => path === at || path.startsWith(`${at}/`));
+        isUnknownAt(job, at) || refused.some((path) => path === at || path.startsWith(`${at}/`));
     return { findings: [...shape.all, ...rules.all.filter((finding) => !isConsequence(finding))], normal };
 }
 

@@ -1,10 +1,11 @@
 /** Checks schedules: cron expressions by the days on which they run, and time zones. */
-import { asString, type JsonObject } from "../../common/json";
+import type { JsonObject } from "../../common/json";
 import { suggestName } from "../../common/nearest";
 import { readFields } from "../fields";
 import { type Finding, Findings } from "../finding";
 import { type Cron, CronError, DAY_MS, isSameCron, listRunDays, parseCron } from "./cron";
 import { scheduleDialect, scheduleFields } from "./fields";
+import { parseFields } from "../parse";
 
 /** A schedule in its normal form. */
 export type Schedule = JsonObject & { id: string; cron: string };
@@ -40,7 +41,8 @@ function spellCron(cron: string, spelling: "text" | "literal"): string {
 /** A schedule as the server keeps it. An expression that the server misreads is not corrected, so that a diff finds it. */
 export function normalizeSchedule(schedule: unknown): Schedule {
     const read = readFields(scheduleFields, schedule, scheduleDialect, new Findings());
-    return { ...read, id: asString(read["id"]), cron: spellCron(asString(read["cron"]), "literal") };
+    const { id = "", cron = "" } = parseFields(scheduleFields, read);
+    return { ...read, id, cron: spellCron(cron, "literal") };
 }
 
 /** A declared schedule, in a spelling that the server runs at the declared times. */

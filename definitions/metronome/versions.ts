@@ -1,6 +1,7 @@
 /** What the releases of Metronome lack in comparison with its last source, 0.6.70. The last number counts commits. */
 import { asObject, asString, type JsonObject, objectsIn, omitKeys } from "../../common/json";
 import { type Finding, Findings } from "../finding";
+import { type ParsedJob, parseJob } from "./parsed";
 
 interface JobFeature {
     readonly path: string;
@@ -8,7 +9,7 @@ interface JobFeature {
     /** Versions 0.6.x from the first number up to, but not including, the second one refuse it. */
     readonly missing: readonly [number, number];
     readonly fix: string;
-    readonly isUsed: (job: JsonObject) => boolean;
+    readonly isUsed: (job: ParsedJob) => boolean;
 }
 
 const jobFeatures: readonly JobFeature[] = [
@@ -17,25 +18,25 @@ const jobFeatures: readonly JobFeature[] = [
         title: "networks",
         missing: [0, 42],
         fix: "remove them, or first deploy Metronome 0.6.44",
-        isUsed: ({ run }) => objectsIn(asObject(run)["networks"]).length > 0,
+        isUsed: ({ run }) => run?.networks?.[0] !== undefined,
     },
     {
         path: "/dependencies",
         title: "dependencies",
         missing: [0, 55],
         fix: "give the job a schedule instead, or first deploy Metronome 0.6.70",
-        isUsed: ({ dependencies }) => objectsIn(dependencies).length > 0,
+        isUsed: ({ dependencies = [] }) => dependencies.length > 0,
     },
     {
         path: "/id",
         title: "ids with two hyphens in a row",
         missing: [41, 70],
         fix: "rename the job, or first deploy Metronome 0.6.70",
-        isUsed: ({ id }) => asString(id).includes("--"),
+        isUsed: ({ id = "" }) => id.includes("--"),
     },
 ];
 
-export const fitsEveryVersion = (job: JsonObject): boolean => !jobFeatures.some(({ isUsed }) => isUsed(job));
+export const fitsEveryVersion = (job: JsonObject): boolean => !jobFeatures.some(({ isUsed }) => isUsed(parseJob(job)));
 
 /** @param info the server's answer to `/info` */
 export function checkJobVersion(job: JsonObject, { version, config }: JsonObject): readonly Finding[] {
@@ -44,7 +45,7 @@ export function checkJobVersion(job: JsonObject, { version, config }: JsonObject
     const patch = Number(/^0\.6\.(\d+)/.exec(asString(version))?.[1]);
     const findings = new Findings();
     for (const { path, title, missing, fix, isUsed } of jobFeatures)
-        if (patch >= missing[0] && patch < missing[1] && isUsed(job))
+        if (patch >= missing[0] && patch < missing[1] && isUsed(parseJob(job)))
             findings.refuse("JOB_VERSION", path, `Metronome ${asString(version)} does not accept ${title}`, { fix });
     return findings.all;
 }

@@ -1,10 +1,11 @@
 /** Response bodies in the format of the real Marathon. */
-import { isObject, type JsonObject, objectsIn } from "../../common/json";
+import { isObject, type JsonObject } from "../../common/json";
 import type { Marathon } from "./marathon";
 import { actionBody } from "./plan";
 import { scalarsOf } from "./matching";
 import { type Deployment, type Instance, isHealthy, isRunning, type Spec } from "./model";
 import { portDefinitionsOf } from "./taskInfo";
+import { parseApp } from "../../definitions/marathon/parsed";
 
 export function appBody(spec: Spec): JsonObject {
     const { definition, version, lastScalingAt, lastConfigChangeAt } = spec;
@@ -191,8 +192,8 @@ export function podStatus(marathon: Marathon, spec: Spec): JsonObject {
                 }),
             resources: scalarsOf(spec),
             networks: instance.agent === undefined ? [] : [{ addresses: [instance.agent.hostname] }],
-            containers: objectsIn(spec.definition["containers"]).map((container, index) => ({
-                name: container["name"] ?? "",
+            containers: (parseApp(spec.definition).containers ?? []).map((container, index) => ({
+                name: container.name ?? "",
                 status: instance.states[instance.tasks[index] ?? ""] ?? instance.state,
                 statusSince: instance.startedAt ?? instance.stagedAt ?? now,
                 conditions: [],

@@ -2,10 +2,11 @@
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { connect } from "node:net";
-import { asString, type JsonObject, objectsIn } from "../../common/json";
+import type { JsonObject } from "../../common/json";
 import type { Marathon } from "./marathon";
 import { type Health, healthChecksOf, type Instance, isHealthy, isOwnCheck, isRunning, type Spec } from "./model";
 import { portDefinitionsOf } from "./taskInfo";
+import { parseApp, type ParsedApp } from "../../definitions/marathon/parsed";
 
 const secondsOr = (value: unknown, otherwise: number): number => (typeof value === "number" ? value : otherwise);
 
@@ -74,12 +75,12 @@ export class HealthChecker {
             if (spec === undefined || instance.goal === "Stopped" || !isRunning(instance)) {
                 continue;
             }
-            const [readiness] = objectsIn(spec.definition["readinessChecks"]);
+            const [readiness] = parseApp(spec.definition).readinessChecks ?? [];
             if (readiness !== undefined && instance.readiness?.ready !== true && this.marathon.deploymentsOf(spec.id).length > 0) {
                 const key = `${instance.tasks[0] ?? ""} readiness`;
                 seen.add(key);
                 if ((this.due.get(key) ?? now) <= now) {
-                    this.due.set(key, now + secondsOr(readiness["intervalSeconds"], 30) * 1000);
+                    this.due.set(key, now + secondsOr(readiness.intervalSeconds, 30) * 1000);
                     void this.checkReadiness(instance, spec, readiness);
                 }
             }
@@ -96,12 +97,12 @@ export class HealthChecker {
         [...this.due.keys()].filter((key) => !seen.has(key)).forEach((key) => this.due.delete(key));
     }
 
-    private async checkReadiness({ id, tasks, ports, agent }: Instance, spec: Spec, check: JsonObject): Promise<void> {
-        const index = portDefinitionsOf(spec.definition).findIndex(({ name }) => name === check["portName"]);
+    private async checkReadiness({ id, tasks, ports, agent }: Instance, spec: Spec, check: NonNullable<ParsedApp["readinessChecks"]>[number]): Promise<void> {
+        const index = portDefinitionsOf(spec.definition).findIndex(({ name }) => name === check.portName);
         const cause = await runProbe(check, agent?.hostname ?? "", ports[index] ?? 0);
         const instance = this.marathon.instances.get(id);
         if (instance !== undefined && instance.tasks[0] === tasks[0])
-            this.marathon.setInstance({ ...instance, readiness: { name: asString(check["name"]), ready: cause === undefined } });
+            this.marathon.setInstance({ ...instance, readiness: { name: check.name ?? "", ready: cause === undefined } });
     }
 
     private async runCheck(id: string, task: string, check: JsonObject, index: number): Promise<void> {

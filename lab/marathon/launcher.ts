@@ -10,7 +10,7 @@ import {
     type TaskReference,
     type TaskStatus,
 } from "../../clients/scheduler";
-import { isObject, objectsIn, formatValue } from "../../common/json";
+import { isObject } from "../../common/json";
 import { isOutdated } from "./control";
 import { afterProbe } from "./health";
 import type { TaskRunner } from "./instances";
@@ -19,6 +19,7 @@ import { agentOf, matchOffer } from "./matching";
 import { healthChecksOf, type Instance, isHealthy, isOwnCheck, type Spec, omitFields } from "./model";
 import { appTask, podGroup } from "./taskInfo";
 import { isResident, releaseUnknown, reserveInstance } from "./volumes";
+import { parseApp } from "../../definitions/marathon/parsed";
 
 /** Default of the real `--max_instances_per_offer`. */
 const MAX_PER_OFFER = 5;
@@ -158,7 +159,7 @@ export class Launcher implements TaskRunner {
         ports: readonly number[],
     ): Operation {
         const attempt = instance.attempt + 1;
-        const names = spec.kind === "app" ? ["_app"] : objectsIn(spec.definition["containers"]).map(({ name }) => formatValue(name));
+        const names = spec.kind === "app" ? ["_app"] : (parseApp(spec.definition).containers ?? []).map(({ name = "" }) => name);
         const tasks = names.map((name) => `${instance.id}.${name}.${attempt}`);
         tasks.forEach((task) => this.byTask.set(task, instance.id));
         const next: Instance = {

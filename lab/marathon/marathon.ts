@@ -1,6 +1,6 @@
 /** Definitions and deployments, and the loop that makes the instances match them. */
 import { randomUUID } from "node:crypto";
-import { isObject, type JsonObject, objectsIn } from "../../common/json";
+import type { JsonObject } from "../../common/json";
 import type { MarathonFacts } from "../../definitions/marathon/server";
 import { isReplaced, isScaled, planInstances, planReplacement } from "./control";
 import type { Events } from "./events";
@@ -19,6 +19,7 @@ import {
 import { actionBody, type Change, kindOf, planOf, stepsOf } from "./plan";
 import { checkResidentChange } from "./residents";
 import type { Store } from "./store";
+import { parseApp } from "../../definitions/marathon/parsed";
 
 /** A refused request, with its status and response body. */
 export class Refused extends Error {
@@ -387,10 +388,8 @@ export class Marathon extends Instances {
     }
 }
 
-function servicePorts({ portDefinitions, container }: JsonObject): number[] {
-    const mappings = isObject(container) ? container["portMappings"] : undefined;
-    return [
-        ...objectsIn(portDefinitions).map(({ port }) => port),
-        ...objectsIn(mappings).map(({ servicePort }) => servicePort),
-    ].filter((port): port is number => typeof port === "number" && port > 0);
+function servicePorts(definition: JsonObject): number[] {
+    const { portDefinitions = [], container } = parseApp(definition);
+    const mapped = (container?.portMappings ?? []).map(({ servicePort = 0 }) => servicePort);
+    return [...portDefinitions.map(({ port = 0 }) => port), ...mapped].filter((port) => port > 0);
 }

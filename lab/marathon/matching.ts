@@ -1,10 +1,11 @@
 /** Matches offers with waiting instances, and counts the reasons of rejections for `/v2/queue`. */
 import { type Offer, type Resource, type TakenResources, takeResources } from "../../clients/scheduler";
-import { asNumber, isObject, type JsonObject, objectsIn } from "../../common/json";
-import { type Constraint, constraintsOf, operators } from "../../definitions/marathon/constraints";
+import type { JsonObject } from "../../common/json";
+import { type Constraint, constraintsOf } from "../../definitions/marathon/constraints";
 import { isSatisfied } from "./constraints";
 import type { Agent, Instance, Spec } from "./model";
 import { isResident, takeReservable, takeReserved } from "./volumes";
+import { parseApp, type PodContainer } from "../../definitions/marathon/parsed";
 
 /** In the order of the checks, which is also that of the output. */
 export const REASONS = [
@@ -41,49 +42,31 @@ export function agentOf({ agent_id: id, hostname, attributes = [], domain, url }
 
 /** Scalars of an app, or of a pod with all its containers and its executor. */
 export function scalarsOf({ kind, definition }: Spec): Record<"cpus" | "mem" | "disk" | "gpus", number> {
-    const parts: JsonObject[] =
-        kind === "app"
-            ? [definition]
-            : [
-                  ...objectsIn(definition["containers"]).map(({ resources }) => (isObject(resources) ? resources : {})),
-                  isObject(definition["executorResources"]) ? definition["executorResources"] : {},
-              ];
-    const sumOf = (name: string): number => parts.reduce((all, part) => all + asNumber(part[name]), 0);
+    const parsed = parseApp(definition);
+    const parts: PodContainer["resources"][] =
+        kind === "app" ? [parsed] : [...(parsed.containers ?? []).map(({ resources }) => resources), parsed.executorResources];
+    const sumOf = (name: "cpus" | "mem" | "disk" | "gpus"): number => parts.reduce((all, part) => all + (part?.[name] ?? 0), 0);
     return { cpus: sumOf("cpus"), mem: sumOf("mem"), disk: sumOf("disk"), gpus: sumOf("gpus") };
 }
 
 /** Host ports that an instance needs; 0 stands for any port. */
 export function hostPortsOf({ kind, definition }: Spec): number[] {
-    if (kind === "pod") {
-        return objectsIn(definition["containers"])
-            .flatMap(({ endpoints }) => objectsIn(endpoints))
-            .flatMap(({ hostPort }) => (typeof hostPort === "number" ? [hostPort] : []));
-    }
-    const { container, portDefinitions, requirePorts } = definition;
-    if (isObject(container) && Array.isArray(container["portMappings"])) {
-        return objectsIn(container["portMappings"]).flatMap(({ hostPort }) =>
-            typeof hostPort === "number" ? [hostPort] : [],
-        );
-    }
-    return objectsIn(portDefinitions).map(({ port }) => (requirePorts === true ? asNumber(port) : 0));
+    const { containers = [], container, portDefinitions = [], requirePorts } = parseApp(definition);
+    const mappings = kind === "pod" ? containers.flatMap(({ endpoints = [] }) => endpoints) : container?.portMappings;
+    return mappings?.flatMap(({ hostPort }) => hostPort ?? []) ?? portDefinitions.map(({ port = 0 }) => (requirePorts === true ? port : 0));
 }
 
 export function placementOf({ kind, definition }: Spec): readonly Constraint[] {
     if (kind === "app") {
         return constraintsOf(definition["constraints"]);
     }
-    const scheduling = isObject(definition["scheduling"]) ? definition["scheduling"] : {};
-    const placement = isObject(scheduling["placement"]) ? scheduling["placement"] : {};
-    return objectsIn(placement["constraints"]).flatMap(({ fieldName, operator, value }) =>
-        typeof fieldName === "string" && operators.includes(operator as Constraint["operator"])
-            ? [{ field: fieldName, operator: operator as Constraint["operator"], ...(typeof value === "string" && { value }) }]
-            : [],
-    );
+    const { constraints = [] } = parseApp(definition).scheduling?.placement ?? {};
+    return constraints.map(({ fieldName = "", operator, value }) => ({ field: fieldName, operator: operator as Constraint["operator"], value }));
 }
 
 /** The real server accepts a pod with endpoints and no network, and then launches nothing at all. */
 const isLaunchable = (spec: Spec): boolean =>
-    spec.kind === "app" || hostPortsOf(spec).length === 0 || objectsIn(spec.definition["networks"]).length > 0;
+    spec.kind === "app" || hostPortsOf(spec).length === 0 || parseApp(spec.definition).networks !== undefined;
 
 const LACKS: Readonly<Record<string, Reason>> = {
     cpus: "InsufficientCpus",

@@ -1,6 +1,7 @@
 /** The data of the stand-in: versions of definitions, instances, deployments. */
-import { isObject, type JsonObject, objectsIn } from "../../common/json";
+import { isObject, type JsonObject } from "../../common/json";
 import { type App } from "../../definitions/marathon/normalizeApp";
+import { parseApp } from "../../definitions/marathon/parsed";
 
 /** An app or pod at one version. */
 export interface Spec {
@@ -134,17 +135,16 @@ export function withTarget(definition: App, instances: number): App {
 
 /** The upgrade strategy, which apps and pods have in different fields. */
 export function upgradeOf({ definition }: Spec): { minimum: number; over: number } {
-    const scheduling = isObject(definition["scheduling"]) ? definition["scheduling"]["upgrade"] : undefined;
-    const strategy = scheduling ?? definition["upgradeStrategy"];
-    const { minimumHealthCapacity = 1, maximumOverCapacity = 1 } = isObject(strategy) ? strategy : {};
-    return { minimum: Number(minimumHealthCapacity), over: Number(maximumOverCapacity) };
+    const { scheduling, upgradeStrategy } = parseApp(definition);
+    const { minimumHealthCapacity = 1, maximumOverCapacity = 1 } = scheduling?.upgrade ?? upgradeStrategy ?? {};
+    return { minimum: minimumHealthCapacity, over: maximumOverCapacity };
 }
 
 /** Mesos runs all checks of a pod, so they only have the index of their `container`. */
-export const healthChecksOf = ({ definition }: Spec): JsonObject[] => [
-    ...objectsIn(definition["healthChecks"]),
-    ...objectsIn(definition["containers"]).flatMap(({ healthCheck }, container) => (healthCheck === undefined ? [] : { container })),
-];
+export function healthChecksOf({ definition }: Spec): JsonObject[] {
+    const { healthChecks = [], containers = [] } = parseApp(definition);
+    return [...healthChecks, ...containers.flatMap(({ healthCheck }, container) => (healthCheck === undefined ? [] : { container }))];
+}
 
 /** Checks that Marathon itself runs. */
 const OWN = new Set<unknown>(["HTTP", "HTTPS", "TCP"]);
@@ -161,7 +161,7 @@ export function isHealthy({ health }: Instance): boolean | undefined {
 /** Whether a deployment can continue: the instance runs and passes its health and readiness checks. */
 export const isReady = (spec: Spec, instance: Instance): boolean =>
     isRunning(instance) && (healthChecksOf(spec).length === 0 || isHealthy(instance) === true) &&
-    (objectsIn(spec.definition["readinessChecks"]).length === 0 || instance.readiness?.ready === true);
+    (parseApp(spec.definition).readinessChecks === undefined || instance.readiness?.ready === true);
 
 /** Time stamps that identify versions. Each is later than the one before. */
 export class Versions {

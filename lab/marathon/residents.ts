@@ -1,19 +1,18 @@
 /** What Marathon 1.11 refuses to change in an app or pod with persistent volumes (residentUpdateIsValid). It shares no code with our checks. */
 import { isDeepStrictEqual } from "node:util";
-import { type JsonObject, objectsIn } from "../../common/json";
+import type { JsonObject } from "../../common/json";
 import { hostPortsOf, scalarsOf } from "./matching";
 import type { Spec } from "./model";
 import type { Change } from "./plan";
 import { isResident, persistentVolumesOf } from "./volumes";
+import { parseApp } from "../../definitions/marathon/parsed";
 
 function fixedPartsOf(spec: Spec): Record<string, unknown> {
-    const { portDefinitions, requirePorts } = spec.definition;
+    const { portDefinitions, requirePorts } = parseApp(spec.definition);
     return {
         ...Object.fromEntries(Object.entries(scalarsOf(spec)).map(([name, amount]) => [name, amount.toFixed(6)])),
         volumes: new Set(persistentVolumesOf(spec)),
-        ports: new Set(
-            portDefinitions === undefined ? hostPortsOf(spec) : objectsIn(portDefinitions).map(({ port }) => port),
-        ),
+        ports: new Set(portDefinitions === undefined ? hostPortsOf(spec) : portDefinitions.map(({ port }) => port)),
         requirePorts,
     };
 }

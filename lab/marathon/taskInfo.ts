@@ -10,9 +10,10 @@ import {
     takeResources,
     type TaskInfo,
 } from "../../clients/scheduler";
-import { isObject, type Json, type JsonObject, objectsIn, formatValue } from "../../common/json";
+import { isObject, type Json, type JsonObject, formatValue } from "../../common/json";
 import { type Instance, isOwnCheck, type Spec } from "./model";
 import { isVolume } from "./volumes";
+import { parseApp, type ParsedApp, type PortDefinition, type PortMapping } from "../../definitions/marathon/parsed";
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -46,10 +47,10 @@ export function portVariables(definitions: readonly JsonObject[], ports: readonl
     return ports.length === 0 ? all : { ...all, PORT: String(ports[0]), PORTS: ports.join(",") };
 }
 
-export const portDefinitionsOf = ({ container, portDefinitions }: JsonObject): JsonObject[] =>
-    isObject(container) && Array.isArray(container["portMappings"])
-        ? objectsIn(container["portMappings"])
-        : objectsIn(portDefinitions);
+export function portDefinitionsOf(definition: JsonObject): (PortDefinition & PortMapping)[] {
+    const { container, portDefinitions = [] } = parseApp(definition);
+    return container?.portMappings ?? portDefinitions;
+}
 
 function appVariables({ id, definition, version }: Spec, host: string, task: string): Variables {
     const labels = Object.entries(selectTexts(definition["labels"]));
@@ -75,13 +76,13 @@ const toEnvironment = (variables: Variables): CommandInfo["environment"] => ({
     variables: Object.entries(variables).map(([name, value]) => ({ name, value })),
 });
 
-const toUris = (fetch: Json | undefined): CommandInfo["uris"] =>
-    objectsIn(fetch).map(({ uri, extract, executable, cache, destPath }) => ({
-        value: formatValue(uri),
-        extract: extract === true,
-        executable: executable === true,
-        cache: cache === true,
-        ...(typeof destPath === "string" && { output_file: destPath }),
+const toUris = (fetch: ParsedApp["fetch"] = []): CommandInfo["uris"] =>
+    fetch.map(({ uri = "", extract = false, executable = false, cache = false, destPath }) => ({
+        value: uri,
+        extract,
+        executable,
+        cache,
+        ...(destPath !== undefined && { output_file: destPath }),
     }));
 
 /** A health check that the executor runs. Mesos supports one for each task. */
@@ -107,32 +108,27 @@ function mesosCheck(check: JsonObject, ports: readonly number[]): HealthCheck {
 }
 
 export function containerOf(definition: JsonObject): object | undefined {
-    const given = definition["container"];
-    if (!isObject(given)) {
-        return undefined;
-    }
-    const docker = isObject(given["docker"]) ? given["docker"] : undefined;
-    const volumes = objectsIn(given["volumes"]).flatMap(({ containerPath, hostPath, mode }) =>
-        typeof hostPath === "string"
-            ? [{ mode: mode === "RO" ? "RO" : "RW", container_path: formatValue(containerPath), host_path: hostPath }]
-            : [],
+    const { type, docker, volumes: declared = [] } = parseApp(definition).container ?? {};
+    const volumes = declared.flatMap(({ containerPath, hostPath, mode = "RW" }) =>
+        hostPath === undefined ? [] : [{ mode, container_path: containerPath, host_path: hostPath }],
     );
-    const isDocker = given["type"] === "DOCKER";
+    const isDocker = type === "DOCKER";
     if (!isDocker && docker === undefined && volumes.length === 0) {
         return undefined;
     }
-    const image = docker === undefined ? {} : { image: formatValue(docker["image"]) };
+    const image = docker === undefined ? {} : { image: docker.image };
     return isDocker
         ? { type: "DOCKER", volumes, docker: { ...image, network: "HOST" } }
         : { type: "MESOS", volumes, ...(docker && { mesos: { image: { type: "DOCKER", docker: { name: image.image } } } }) };
 }
 
 /** The command of an app or a job. @param variables additional environment variables */
-export function commandOf({ cmd, args, user, env, fetch }: JsonObject, variables: Variables): CommandInfo {
+export function commandOf(definition: JsonObject, variables: Variables): CommandInfo {
+    const { cmd, args, user, env, fetch } = parseApp(definition);
     return {
         ...(typeof cmd === "string"
             ? { shell: true, value: cmd }
-            : { shell: false, ...(Array.isArray(args) && { value: formatValue(args[0]), arguments: args.map(formatValue) }) }),
+            : { shell: false, ...(args && { value: args[0] ?? "", arguments: args }) }),
         ...(typeof user === "string" && { user }),
         environment: toEnvironment({ ...variables, ...selectTexts(env) }),
         uris: toUris(fetch),
@@ -148,7 +144,7 @@ export function appTask(spec: Spec, instance: Instance, offer: Offer, resources:
         ...appVariables(spec, offer.hostname, task),
         ...portVariables(portDefinitionsOf(definition), instance.ports),
     };
-    const check = objectsIn(definition["healthChecks"]).find((healthCheck) => !isOwnCheck(healthCheck));
+    const check = parseApp(definition).healthChecks?.find((healthCheck) => !isOwnCheck(healthCheck));
     const labels = Object.entries(selectTexts(definition["labels"])).map(([key, value]) => ({ key, value }));
     const box = containerOf(definition);
     return {
@@ -174,8 +170,8 @@ export function podGroup(
     resources: readonly Resource[],
     frameworkId: string,
 ): { readonly executor: ExecutorInfo; readonly tasks: readonly TaskInfo[] } {
-    const { definition } = spec;
-    const executorResources = isObject(definition["executorResources"]) ? definition["executorResources"] : {};
+    const pod = parseApp(spec.definition);
+    const { executorResources = {}, containers = [] } = pod;
     let rest = resources;
     const takePart = (ask: JsonObject, ports: readonly number[]): readonly Resource[] => {
         const scalars = Object.fromEntries(["cpus", "mem", "disk", "gpus"].map((name) => [name, Number(ask[name] ?? 0)]));
@@ -194,38 +190,37 @@ export function podGroup(
         shutdown_grace_period: durationInfo(5),
     };
     const ports = [...instance.ports];
-    const tasks = objectsIn(definition["containers"]).map((container, index) => {
-        const endpoints = objectsIn(container["endpoints"]).filter(({ hostPort }) => typeof hostPort === "number");
+    const tasks = containers.map((container, index) => {
+        const endpoints = (container.endpoints ?? []).filter(({ hostPort }) => hostPort !== undefined);
         const mine = ports.splice(0, endpoints.length);
-        const exec = isObject(container["exec"]) && isObject(container["exec"]["command"]) ? container["exec"]["command"] : {};
-        const { shell, argv } = exec;
+        const { shell, argv } = container.exec?.command ?? {};
         const task = instance.tasks[index] ?? "";
         const endpointVariables = Object.fromEntries(
-            endpoints.map(({ name }, at) => [`ENDPOINT_${toVariableName(formatValue(name))}`, String(mine[at])]),
+            endpoints.map(({ name = "" }, at) => [`ENDPOINT_${toVariableName(name)}`, String(mine[at])]),
         );
         const variables = {
             MESOS_TASK_ID: task,
             POD_ID: spec.id,
             HOST: offer.hostname,
             ...endpointVariables,
-            ...selectTexts(definition["environment"]),
-            ...selectTexts(container["environment"]),
+            ...selectTexts(pod.environment),
+            ...selectTexts(container.environment),
         };
-        const check = isObject(container["healthCheck"]) ? podCheck(container["healthCheck"], endpoints, mine) : undefined;
+        const check = container.healthCheck && podCheck(container.healthCheck, endpoints, mine);
         return {
-            name: formatValue(container["name"]),
+            name: container.name ?? "",
             task_id: { value: task },
             agent_id: offer.agent_id,
-            resources: takePart(isObject(container["resources"]) ? container["resources"] : {}, mine),
+            resources: takePart(container.resources ?? {}, mine),
             command: {
                 ...(typeof shell === "string"
                     ? { shell: true, value: shell }
-                    : { shell: false, ...(Array.isArray(argv) && { value: formatValue(argv[0]), arguments: argv.map(formatValue) }) }),
-                ...(typeof definition["user"] === "string" && { user: definition["user"] }),
+                    : { shell: false, ...(argv && { value: argv[0] ?? "", arguments: argv }) }),
+                ...(pod.user !== undefined && { user: pod.user }),
                 environment: toEnvironment(variables),
-                uris: toUris(container["artifacts"]),
+                uris: toUris(container.artifacts),
             },
-            container: { type: "MESOS", linux_info: { share_cgroups: definition["legacySharedCgroups"] === true } },
+            container: { type: "MESOS", linux_info: { share_cgroups: pod.legacySharedCgroups === true } },
             ...(check && { health_check: check }),
         };
     });

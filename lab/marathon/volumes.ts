@@ -1,6 +1,6 @@
 /** Persistent volumes as in Marathon 1.11: an instance reserves its resources on one agent, and from then on runs only there. */
 import { randomUUID } from "node:crypto";
-import { asNumber, asObject, asString, objectsIn } from "../../common/json";
+import { asObject, asString } from "../../common/json";
 import {
     asVolume,
     createVolumes,
@@ -19,6 +19,7 @@ import {
     withReservation,
 } from "../../clients/scheduler";
 import type { Instance, Spec } from "./model";
+import { parseApp, type Volume } from "../../definitions/marathon/parsed";
 
 const FRAMEWORK_LABEL = "marathon_framework_id";
 const INSTANCE_LABEL = "marathon_task_id";
@@ -30,13 +31,14 @@ export interface Reserver {
 
 /** @returns `name`: the directory in the sandbox */
 export function persistentVolumesOf({ kind, definition }: Spec): { name: string; type: string; sizeMiB: number }[] {
-    const { volumes } = kind === "pod" ? definition : asObject(definition["container"]);
-    return objectsIn(volumes)
+    const parsed = parseApp(definition);
+    const volumes: Volume[] = (kind === "pod" ? parsed : parsed.container)?.volumes ?? [];
+    return volumes
         .filter(({ persistent }) => persistent !== undefined)
         .map(({ name, containerPath, persistent }) => ({
-            name: asString(name ?? containerPath),
-            type: (asString(asObject(persistent)["type"]) || "root").toUpperCase(),
-            sizeMiB: asNumber(asObject(persistent)["size"]),
+            name: name ?? containerPath ?? "",
+            type: (persistent?.type ?? "root").toUpperCase(),
+            sizeMiB: persistent?.size ?? 0,
         }));
 }
 
@@ -84,7 +86,7 @@ export function reserveInstance(
         { key: FRAMEWORK_LABEL, value: frameworkId },
         { key: INSTANCE_LABEL, value: instanceId },
     ];
-    const reservation = { role: asString(spec.definition["role"]), principal, labels: { labels } };
+    const reservation = { role: parseApp(spec.definition).role ?? "", principal, labels: { labels } };
     const reserved = taken.map((resource) => withReservation(resource, reservation));
     const root = reserved.find((resource) => resource.name === "disk" && diskTypeOf(resource) === "ROOT");
     const others = reserved.filter((resource) => diskTypeOf(resource) !== "ROOT");

@@ -2,8 +2,8 @@
  * Starts jobs when the jobs that they depend on have finished, with the faults of the real Metronome
  * (JobSpecDependencyActor.scala and JobSpecServiceActor.scala, dcos/metronome at de4174db).
  */
-import { asString, objectsIn } from "../../common/json";
 import type { Job } from "../../definitions/metronome";
+import { parseJob } from "../../definitions/metronome/parsed";
 
 export interface RunEvent {
     readonly job: string;
@@ -12,8 +12,7 @@ export interface RunEvent {
     readonly completedAt?: number;
 }
 
-export const dependenciesOf = ({ dependencies }: Job): string[] =>
-    objectsIn(dependencies).map(({ id }) => asString(id));
+export const dependenciesOf = (job: Job): string[] => (parseJob(job).dependencies ?? []).map(({ id = "" }) => id);
 
 /** One job that depends on others. */
 class Dependent {

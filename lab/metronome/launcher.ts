@@ -1,11 +1,12 @@
 /** Runs jobs on Mesos. */
 import { killPolicy, isTerminal, launchTasks, type Offer, type Operation, type Resource, type Scheduler, takeResources, type TaskInfo, type TaskReference, type TaskStatus } from "../../clients/scheduler";
-import { isObject, type JsonObject, objectsIn, formatValue } from "../../common/json";
+import { isObject, type JsonObject } from "../../common/json";
 import { isSatisfied } from "../marathon/constraints";
 import type { TaskRunner } from "../marathon/instances";
 import { agentOf } from "../marathon/matching";
 import { commandOf, containerOf } from "../marathon/taskInfo";
 import type { Metronome, Run } from "./metronome";
+import { parseJob } from "../../definitions/metronome/parsed";
 
 const REFUSE_SEC = { idle: 120, waiting: 2 };
 
@@ -57,9 +58,9 @@ export class JobLauncher implements TaskRunner {
         const agent = agentOf(offer);
         for (const run of this.metronome.listWaiting()) {
             const spec = run.definition?.["run"];
-            const placement = isObject(spec) && isObject(spec["placement"]) ? objectsIn(spec["placement"]["constraints"]) : [];
-            const fits = placement.every(({ attribute, operator, value }) =>
-                isSatisfied({ field: formatValue(attribute), operator: formatValue(operator) as "IS", value: formatValue(value ?? "") }, agent, []),
+            const placement = parseJob(run.definition).run?.placement?.constraints ?? [];
+            const fits = placement.every(({ attribute = "", operator, value = "" }) =>
+                isSatisfied({ field: attribute, operator: operator as "IS", value }, agent, []),
             );
             if (!isObject(spec) || !fits) {
                 continue;

@@ -5,6 +5,7 @@ import { asObject, asString, UNKNOWN } from "../../common/json";
 import type { Properties } from "../wire";
 import { refuseUnless, type ResourceType } from "./resource";
 import { listAddresses } from "./sameWork";
+import { parseApp } from "../../definitions/marathon/parsed";
 
 /** What only one resource may have on a server, with the code that a site's check has for the same mistake. */
 interface Claim {
@@ -12,7 +13,7 @@ interface Claim {
     readonly thing: string;
 }
 
-const idOf = ({ definition }: Properties): string => asString(asObject(definition)["id"]);
+const idOf = ({ definition }: Properties): string => parseApp(definition).id ?? "";
 
 const claimId = (inputs: Properties): Claim[] => [{ code: "APP_DUPLICATE", thing: `the id ${idOf(inputs)}` }];
 

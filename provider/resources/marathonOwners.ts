@@ -2,15 +2,16 @@
 import { findOtherOwner, nameOwner, type Owner } from "../../clients/marathon/owners";
 import { projectOf, stackOf } from "../../clients/pulumiUrn";
 import { UserError } from "../../common/errors";
-import { asObject, asString, UNKNOWN } from "../../common/json";
+import { UNKNOWN } from "../../common/json";
 import { lookUp } from "../../common/lookup";
 import type { Properties } from "../wire";
 import { type MarathonDependencies, parseServer } from "./marathonServer";
 import { refuseUnless, type Context, type ResourceType } from "./resource";
+import { parseApp } from "../../definitions/marathon/parsed";
 
 const MANUAL = "docs/teams.md#move-an-app";
 
-const idOf = ({ definition }: Properties): string => asString(asObject(definition)["id"]);
+const idOf = ({ definition }: Properties): string => parseApp(definition).id ?? "";
 
 const describeRefusal = (id: string, owner: Owner): string =>
     `${id} belongs to ${nameOwner(owner)}\n  fix: change it there, or hand it over first (${MANUAL}). If that stack is gone, delete the group ${owner.group} in Marathon`;

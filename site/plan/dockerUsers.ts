@@ -6,6 +6,8 @@ import { findDeployedDefinition, type StackState } from "../deployed/state";
 import type { SiteConfig } from "../schema";
 import { formatChoices } from "../upgrade/changedDefault";
 import { canSetDockerUser } from "./agentContainers";
+import { parseApp } from "../../definitions/marathon/parsed";
+import { parseJob } from "../../definitions/metronome/parsed";
 
 type Parameter = { readonly key: string; readonly value: string };
 
@@ -18,7 +20,7 @@ function findDocker(definition: JsonObject): JsonObject | undefined {
     return type === "DOCKER" && docker !== undefined && docker !== null ? asObject(docker) : undefined;
 }
 
-const declaredUser = (definition: JsonObject): unknown => asObject(definition["run"] ?? definition)["user"] ?? "";
+const declaredUser = (definition: JsonObject): string => (parseJob(definition).run ?? parseApp(definition)).user ?? "";
 
 const listParameters = (definition: JsonObject): JsonObject[] => objectsIn(findDocker(definition)?.["parameters"]);
 

@@ -17,9 +17,10 @@ import {
 import { checkJobs, inspectJob } from "../../definitions/metronome";
 import { groupBy } from "../../common/groupBy";
 import { type Issue, makeIssue } from "../../common/issue";
-import { type JsonObject, objectsIn, omitKeys, formatValue } from "../../common/json";
+import { type JsonObject, objectsIn, omitKeys } from "../../common/json";
 import type { DeclaredItem, DeclaredJob } from "../checks/definitions/work";
 import type { FromProgram } from "../programWork";
+import { dependenciesOf as listJobDependencies } from "../../definitions/metronome/dependents";
 
 export interface JobItem extends FromProgram {
     readonly name: string;
@@ -167,5 +168,5 @@ export const planJobs = (jobs: readonly (CheckedJobItem & FromProgram)[]): JobIt
         name: definition.id,
         definition: omitKeys(given, "schedules"),
         schedule: objectsIn(given["schedules"])[0],
-        after: objectsIn(definition["dependencies"]).map(({ id }) => formatValue(id)),
+        after: listJobDependencies(definition),
     }));

@@ -1,7 +1,8 @@
 /** What `plan` lists of apps, pods and jobs. It has no commands or variables, which may hold passwords. */
 import { type Demand, demandOfApp, demandOfJob, demandOfPod } from "../../definitions/marathon";
-import { asString, objectsIn } from "../../common/json";
 import type { CheckedItem, CheckedJobItem } from "./workItems";
+import { dependenciesOf } from "../../definitions/metronome/dependents";
+import { parseJob } from "../../definitions/metronome/parsed";
 
 /** The resources are those of one instance or run. */
 interface Summary extends Pick<Demand, "cpus" | "memMiB" | "diskMiB" | "gpus"> {
@@ -33,13 +34,13 @@ function summarizeApp({ kind, definition }: CheckedItem): AppSummary {
 
 function summarizeJob({ definition, given }: CheckedJobItem): JobSummary {
     const { cpus, memMiB, diskMiB, gpus } = demandOfJob(definition, "*");
-    const [written] = objectsIn(given["schedules"]);
+    const [written] = parseJob(given).schedules ?? [];
     const schedule = written && {
-        cron: asString(written["cron"]),
-        timezone: asString(written["timezone"]) || "UTC",
-        enabled: written["enabled"] !== false,
+        cron: written.cron ?? "",
+        timezone: written.timezone ?? "UTC",
+        enabled: written.enabled !== false,
     };
-    const after = objectsIn(definition["dependencies"]).map(({ id }) => asString(id));
+    const after = dependenciesOf(definition);
     return { id: definition.id, cpus, memMiB, diskMiB, gpus, schedule, after };
 }
 

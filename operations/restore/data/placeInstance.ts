@@ -20,7 +20,7 @@ import {
     takeResources,
 } from "../../../clients/scheduler";
 import { UserError } from "../../../common/errors";
-import { asNumber, asObject, asString, objectsIn } from "../../../common/json";
+import { asObject, asString, objectsIn } from "../../../common/json";
 
 /** An active agent of the site. */
 export interface Candidate {
@@ -83,9 +83,9 @@ export function takeRoom(definition: App, agent: Candidate): Room | string {
         const own = demand && takeOwnDisk(subtractResources(unreserved, resources), demand);
         if (demand !== undefined && own === undefined) return formatDiskDemand(demand);
         if (own !== undefined) resources.push(own);
-        const scalar = { value: asNumber(asObject(volume["persistent"])["size"]) };
+        const scalar = { value: volume.persistent?.size ?? 0 };
         volumes.push({
-            name: asString(volume["name"] ?? volume["containerPath"]),
+            name: volume.name ?? volume.containerPath ?? "",
             disk: own ?? { name: "disk", type: "SCALAR", scalar },
         });
     }

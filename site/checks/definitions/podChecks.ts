@@ -2,15 +2,15 @@
  * A pod's `exec` check runs in a nested container session. clusterd refuses these without `agent_subsystems=container_exec`
  * (src/slave/http.cpp), and with it fails to prepare their cgroups on cgroup v2.
  */
-import { asObject, objectsIn } from "../../../common/json";
 import { distributionOf } from "../../plan/distribution";
 import { expandHosts, resolveHosts } from "../../plan/hosts";
 import type { DeclaredWork, DefinitionReport } from "./work";
+import { parseApp } from "../../../definitions/marathon/parsed";
 
 export function checkPodChecks({ site, items }: DeclaredWork, report: DefinitionReport): void {
     const paths = items.flatMap(({ definition, source }) =>
-        objectsIn(definition["containers"]).flatMap(({ healthCheck }, index) =>
-            "exec" in asObject(healthCheck) ? [`${source}/containers(${index})/healthCheck/exec`] : [],
+        (parseApp(definition).containers ?? []).flatMap(({ healthCheck }, index) =>
+            healthCheck?.exec !== undefined ? [`${source}/containers(${index})/healthCheck/exec`] : [],
         ),
     );
     if (paths.length === 0) return;

@@ -13,16 +13,22 @@ import { type App, demandOfPod } from "../../../definitions/marathon";
 import { checkFailureLimit, checkHttpPath } from "../../../definitions/marathon/healthRules";
 import { checkDeadlock, checkFixedPorts } from "../../../definitions/marathon/strategyRules";
 import { checkUri } from "../../../definitions/marathon/commonRules";
-import { asObject, type JsonObject, objectsIn } from "../../../common/json";
 import type { DeclaredWork, DefinitionReport } from "./work";
+import { parseJob, type RunSettings } from "../../../definitions/metronome/parsed";
+import { parseApp, type PodContainer, type PodEndpoint } from "../../../definitions/marathon/parsed";
 
-function checkHealth(check: JsonObject, endpoints: readonly JsonObject[], at: string, findings: Findings): void {
-    checkHttpPath(asObject(check["http"])["path"], `${at}/http/path`, findings);
+function checkHealth(
+    check: NonNullable<PodContainer["healthCheck"]>,
+    endpoints: readonly PodEndpoint[],
+    at: string,
+    findings: Findings,
+): void {
+    checkHttpPath(check.http?.path, `${at}/http/path`, findings);
     checkFailureLimit(check, at, findings);
-    for (const kind of ["http", "tcp"]) {
-        const { endpoint } = asObject(check[kind]);
-        const protocols = endpoints.find(({ name }) => name === endpoint)?.["protocol"];
-        if (Array.isArray(protocols) && protocols.includes("udp") && !protocols.includes("tcp"))
+    for (const kind of ["http", "tcp"] as const) {
+        const { endpoint } = check[kind] ?? {};
+        const protocols = endpoints.find(({ name }) => name === endpoint)?.protocol ?? [];
+        if (protocols.includes("udp") && !protocols.includes("tcp"))
             findings.refuse("POD_CHECK_UDP", `${at}/${kind}/endpoint`, "is a UDP port, but the check connects by TCP", {
                 value: endpoint,
                 fix: "check another endpoint, or set protocol: [udp, tcp] if this one serves both",
@@ -30,38 +36,33 @@ function checkHealth(check: JsonObject, endpoints: readonly JsonObject[], at: st
     }
 }
 
-function checkPod(pod: App, findings: Findings): void {
-    objectsIn(pod["containers"]).forEach((container, index) => {
+function checkPod(definition: App, findings: Findings): void {
+    const pod = { ...parseApp(definition), id: definition.id };
+    pod.containers?.forEach((container, index) => {
         const { exec, resources, artifacts, lifecycle, endpoints } = container;
         const at = `/containers(${index})`;
-        checkBlankCommand(asObject(asObject(exec)["command"])["shell"], `${at}/exec/command/shell`, findings);
-        for (const name of ["healthCheck", "check"])
-            checkHealth(asObject(container[name]), objectsIn(endpoints), `${at}/${name}`, findings);
-        checkLittleMemory(asObject(resources)["mem"], `${at}/resources/mem`, findings);
-        checkKillGrace(
-            asObject(lifecycle)["killGracePeriodSeconds"],
-            `${at}/lifecycle/killGracePeriodSeconds`,
-            findings,
-        );
-        objectsIn(artifacts).forEach(({ uri }, number) =>
-            checkFetchUri(uri, `${at}/artifacts(${number})/uri`, findings),
-        );
+        checkBlankCommand(exec?.command?.shell, `${at}/exec/command/shell`, findings);
+        for (const name of ["healthCheck", "check"] as const)
+            checkHealth(container[name] ?? {}, endpoints ?? [], `${at}/${name}`, findings);
+        checkLittleMemory(resources?.mem, `${at}/resources/mem`, findings);
+        checkKillGrace(lifecycle?.killGracePeriodSeconds, `${at}/lifecycle/killGracePeriodSeconds`, findings);
+        artifacts?.forEach(({ uri }, number) => checkFetchUri(uri, `${at}/artifacts(${number})/uri`, findings));
     });
-    const { placement, upgrade } = asObject(pod["scheduling"]);
-    objectsIn(asObject(placement)["constraints"]).forEach(({ fieldName, operator, value }, index) => {
-        const words = [fieldName, operator, value].filter((word) => typeof word === "string");
+    const { placement, upgrade } = pod.scheduling ?? {};
+    placement?.constraints?.forEach(({ fieldName, operator, value }, index) => {
+        const words = [fieldName, operator, value].filter((word) => word !== undefined);
         checkConstraint(words, `/scheduling/placement/constraints(${index})`, findings);
     });
     checkUnusedSecrets(pod, findings);
-    checkFixedPorts(pod, demandOfPod(pod).hostPorts, asObject(upgrade), "/scheduling/upgrade", findings);
-    checkDeadlock(pod, asObject(upgrade), "/scheduling/upgrade", findings);
+    checkFixedPorts(pod, demandOfPod(pod).hostPorts, upgrade ?? {}, "/scheduling/upgrade", findings);
+    checkDeadlock(pod, upgrade ?? {}, "/scheduling/upgrade", findings);
 }
 
-function checkRun({ cmd, env, artifacts, taskKillGracePeriodSeconds }: JsonObject, findings: Findings): void {
+function checkRun({ cmd, env, artifacts, taskKillGracePeriodSeconds }: RunSettings, findings: Findings): void {
     checkBlankCommand(cmd, "/run/cmd", findings);
     checkVariableNames(env, "/run/env", findings);
     checkKillGrace(taskKillGracePeriodSeconds, "/run/taskKillGracePeriodSeconds", findings);
-    objectsIn(artifacts).forEach(({ uri }, index) => {
+    artifacts?.forEach(({ uri }, index) => {
         checkUri("APP", uri, `/run/artifacts(${index})/uri`, findings);
         checkFetchUri(uri, `/run/artifacts(${index})/uri`, findings);
     });
@@ -80,5 +81,5 @@ export function checkPodsAndJobs({ items, jobs }: DeclaredWork, report: Definiti
     for (const { kind, definition, source } of items)
         if (kind === "pod") run("POD", source, (findings) => checkPod(definition, findings));
     for (const { definition, source } of jobs)
-        run("JOB", source, (findings) => checkRun(asObject(definition["run"]), findings));
+        run("JOB", source, (findings) => checkRun(parseJob(definition).run ?? {}, findings));
 }

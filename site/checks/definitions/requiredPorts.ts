@@ -2,13 +2,13 @@
  * Fixed ports that Marathon does not reserve. Without `requirePorts`, `port` is only the app's service port: the task gets another one in
  * `$PORT0`, to which health checks and load balancers connect.
  */
-import { asNumber, asObject, type JsonObject, objectsIn } from "../../../common/json";
 import type { DeclaredWork, DefinitionReport } from "./work";
+import { parseApp, type ParsedApp } from "../../../definitions/marathon/parsed";
 
 /** Whether the app most likely listens on the port itself, because nothing tells it the assigned one. */
-function listensOnPort({ cmd, args, env, container }: JsonObject, port: number): boolean {
-    const { docker } = asObject(container);
-    const command = JSON.stringify([cmd, args, env, asObject(docker)["parameters"]]);
+function listensOnPort({ cmd, args, env, container }: ParsedApp, port: number): boolean {
+    const { docker } = container ?? {};
+    const command = JSON.stringify([cmd, args, env, docker?.parameters]);
     if (/PORT/.test(command)) return false;
     // A script can read the variable, but an image mostly has a port of its own.
     return new RegExp(`\\b${port}\\b`).test(command) || (docker !== undefined && cmd === undefined);
@@ -16,10 +16,10 @@ function listensOnPort({ cmd, args, env, container }: JsonObject, port: number):
 
 export function checkRequiredPorts({ items }: DeclaredWork, report: DefinitionReport): void {
     for (const { kind, definition, source } of items) {
-        if (kind === "pod" || definition["requirePorts"] === true) continue;
-        objectsIn(definition["portDefinitions"]).forEach((item, index) => {
-            const port = asNumber(item["port"]);
-            if (port > 0 && listensOnPort(definition, port))
+        const app = parseApp(definition);
+        if (kind === "pod" || app.requirePorts === true) continue;
+        app.portDefinitions?.forEach(({ port = 0 }, index) => {
+            if (port > 0 && listensOnPort(app, port))
                 report.warn(
                     "PORT_NOT_REQUIRED",
                     `${source}/portDefinitions(${index})/port`,

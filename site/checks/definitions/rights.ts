@@ -2,11 +2,12 @@
  * Roles and users of apps, pods and jobs against the rights of the framework that starts them. A role that Mesos does not grant is worse
  * than a failed task: the master answers 403, on which Marathon's driver ends the whole process.
  */
-import { asObject, objectsIn } from "../../../common/json";
 import { formatPath } from "../../fieldPath";
 import { isStackOfApps } from "../../plan/appStack";
 import type { SiteConfig } from "../../schema";
 import type { DeclaredWork, DefinitionReport } from "./work";
+import { parseApp } from "../../../definitions/marathon/parsed";
+import { parseJob } from "../../../definitions/metronome/parsed";
 
 interface Rights {
     readonly roles: readonly string[];
@@ -63,14 +64,13 @@ class RightsCheck {
 
 function checkApps({ site, items }: DeclaredWork, check: RightsCheck): void {
     for (const { kind, definition, source } of items) {
+        const app = parseApp(definition);
         // The role of an existing Marathon may be unknown, and counts as *.
-        if (definition["role"] !== "*") check.check("role", definition["role"], `${source}/role`);
+        if (app.role !== "*") check.check("role", app.role, `${source}/role`);
         // Mesos checks the user only when a task starts.
-        if ((kind === "app" ? definition : asObject(definition["scaling"]))["instances"] === 0) continue;
-        check.check("user", definition["user"], `${source}/user`);
-        objectsIn(definition["containers"]).forEach(({ user }, index) =>
-            check.check("user", user, `${source}/containers(${index})/user`),
-        );
+        if ((kind === "app" ? app : app.scaling)?.instances === 0) continue;
+        check.check("user", app.user, `${source}/user`);
+        app.containers?.forEach(({ user }, index) => check.check("user", user, `${source}/containers(${index})/user`));
     }
     // Apps that are not declared get the role of their group, too.
     for (const [id, { enforceRole }] of Object.entries(site.marathon?.groups ?? {}))
@@ -85,5 +85,5 @@ export function checkRights(work: DeclaredWork, report: DefinitionReport): void 
     if (ofJobs === undefined) return;
     const check = new RightsCheck(ofJobs, report);
     for (const { definition, source } of work.jobs)
-        check.check("user", asObject(definition["run"])["user"], `${source}/run/user`);
+        check.check("user", parseJob(definition).run?.user, `${source}/run/user`);
 }

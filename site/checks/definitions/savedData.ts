@@ -5,7 +5,6 @@ import { isResident, volumesOf } from "../../../definitions/marathon/defaults";
 import { allowsAgent, type Capacity } from "../../../definitions/placement/agents";
 import { groupBy } from "../../../common/groupBy";
 import { type Issue, makeIssue } from "../../../common/issue";
-import { asObject, asString, objectsIn } from "../../../common/json";
 import { suggestName } from "../../../common/nearest";
 import { abbreviateList } from "../../../common/wording";
 import { formatPath } from "../../fieldPath";
@@ -15,6 +14,8 @@ import type { SitePlan } from "../../plan/types";
 import type { SiteConfig } from "../../schema";
 import { type DataConfig, defaultEntry } from "../../services/backup/schema";
 import type { DeclaredItem, DeclaredJob } from "./work";
+import { parseApp, type Volume } from "../../../definitions/marathon/parsed";
+import { parseJob } from "../../../definitions/metronome/parsed";
 
 type Item = DeclaredItem | (DeclaredJob & { readonly kind: "job" });
 
@@ -24,14 +25,13 @@ const demandOf = { app: demandOfApp, pod: demandOfPod, job: (job: DeclaredJob["d
 const NOT_DATA = /^\/(cvmfs|dev|proc|run|sys|tmp|var\/run|var\/tmp)(\/|$)/;
 
 function listWrittenPaths({ kind, definition }: Item): string[] {
-    const mounts = objectsIn(definition["containers"]).flatMap(({ volumeMounts }) => objectsIn(volumeMounts));
-    return (kind === "job" ? objectsIn(asObject(definition["run"])["volumes"]) : volumesOf(definition))
+    const mounts = (parseApp(definition).containers ?? []).flatMap(({ volumeMounts = [] }) => volumeMounts);
+    const volumes: Volume[] = kind === "job" ? (parseJob(definition).run?.volumes ?? []) : volumesOf(definition);
+    return volumes
         .filter(({ mode, name }) =>
-            kind !== "pod"
-                ? mode === "RW"
-                : mounts.some((mount) => mount["name"] === name && mount["readOnly"] !== true),
+            kind !== "pod" ? mode === "RW" : mounts.some((mount) => mount.name === name && mount.readOnly !== true),
         )
-        .map(({ hostPath, host }) => asString(hostPath ?? host))
+        .map(({ hostPath, host }) => hostPath ?? host ?? "")
         .filter((path) => path.startsWith("/") && !NOT_DATA.test(path));
 }
 

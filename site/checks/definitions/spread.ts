@@ -1,8 +1,8 @@
 /** Apps whose instances may all land on one agent. Marathon fills the first offer, and spreads only by constraints. */
 import { demandOfApp, demandOfPod } from "../../../definitions/marathon";
 import { hasHealthCheck } from "../../../definitions/marathon/upgrade";
-import { asObject } from "../../../common/json";
 import type { DeclaredWork, DefinitionReport } from "./work";
+import { parseApp } from "../../../definitions/marathon/parsed";
 
 const SPREADING: readonly string[] = ["UNIQUE", "GROUP_BY", "MAX_PER"];
 const PINNING: readonly string[] = ["CLUSTER", "IS"];
@@ -10,7 +10,7 @@ const PINNING: readonly string[] = ["CLUSTER", "IS"];
 export function checkSpread({ items }: DeclaredWork, report: DefinitionReport): void {
     for (const { kind, definition, source, pools = [], fitsWith } of items) {
         const { instances, constraints, hostPorts } = (kind === "app" ? demandOfApp : demandOfPod)(definition);
-        const hasClients = hasHealthCheck(definition) || "HAPROXY_GROUP" in asObject(definition["labels"]);
+        const hasClients = hasHealthCheck(definition) || parseApp(definition).labels?.["HAPROXY_GROUP"] !== undefined;
         const isPlaced = constraints.some(
             ({ field, operator }) =>
                 SPREADING.includes(operator) || (/^@?hostname$/.test(field) && PINNING.includes(operator)),

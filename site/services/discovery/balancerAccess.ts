@@ -3,11 +3,12 @@ import { ANY_BALANCER, listAppAddresses } from "../../../definitions/balancer/ad
 import { listGroups } from "../../../definitions/balancer/labels";
 import { readLabelledApp } from "../../../definitions/balancer/ports";
 import { groupBy } from "../../../common/groupBy";
-import { asString, type JsonObject } from "../../../common/json";
+import type { JsonObject } from "../../../common/json";
 import { recordedDefinition, type StackState } from "../../deployed/state";
 import type { SiteConfig } from "../../schema";
 import { planBalancerTls } from "./balancerTls";
 import type { SitePlan } from "../../plan/types";
+import { parseApp } from "../../../definitions/marathon/parsed";
 
 export interface BalancerAccess {
     /** Of their health ports. */
@@ -38,7 +39,7 @@ export function planBalancerAccess(site: SiteConfig, plan: Pick<SitePlan, "servi
  */
 export function findAddressPeers(apps: readonly JsonObject[], state: StackState | undefined): Map<string, string[]> {
     const isBalanced = (app: JsonObject): boolean => listGroups(readLabelledApp(app)).length > 0;
-    const idOf = (app: JsonObject): string => asString(app["id"]);
+    const idOf = (app: JsonObject): string => parseApp(app).id ?? "";
     const declared = apps.filter(isBalanced);
     if (declared.length === 0) return new Map();
     const recorded = (state?.resources() ?? [])
