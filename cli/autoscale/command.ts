@@ -13,7 +13,7 @@ import { openSite } from "../../operations/observe/connect";
 import { readPoolCloud } from "../../operations/observe/pools/cloud";
 import { backUpDeployed } from "../../operations/backup/stateBackup";
 import { startPage } from "../../programs/pages/server";
-import { answerStatus } from "../../programs/service/statusServer";
+import { statusRoutes } from "../../programs/service/statusServer";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
 import { deploy } from "../../stack/deploy/deploy";
 import { requirePlan, type StackLocation, type ValidSite } from "../../stack/location";
@@ -56,7 +56,7 @@ export async function serve(location: StackLocation, bundle?: string): Promise<n
     const { host, address, port, pollSec } = readSettings(open);
     const autoscaler = createAutoscaler(location, bundle);
     // Address and port also keep a second autoscaler from starting, on this host or on another.
-    await startPage({ host: address, port }, ({ path }) => answerStatus(path, createPages(autoscaler.status))).catch(
+    await startPage({ host: address, port }, statusRoutes(createPages(() => autoscaler.status))).catch(
         (error: unknown) => {
             throw new Error(`only one autoscaler can run, and only on ${host}: ${(error as Error).message}`);
         },

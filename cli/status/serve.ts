@@ -9,7 +9,7 @@ import { privateFolder } from "../../clients/ssh/privateFolder";
 import { firstLine, isUsageError, UsageError } from "../../common/errors";
 import type { SiteStatus } from "../../operations/observe/status/model";
 import { securityHeaders } from "../../operations/observe/view/liveBody";
-import { type Answer, createHttpServer, type RequestHandler } from "../../programs/service/httpServer";
+import { answer, createRoutes, HTML, readQuery, refuse, type Routes } from "../../programs/service/routes";
 import type { DetailReader } from "./details";
 import { renderDetailPage, renderLivePage } from "./livePage";
 
@@ -25,7 +25,9 @@ export interface ServeOptions {
     readonly refreshSec: number;
 }
 
-type DetailPageReader = (name: string, query: URLSearchParams) => Promise<Answer>;
+/** Unlike a `Response`, it can be sent to several browsers. */
+type Page = readonly [html: string, status: number];
+type DetailPageReader = (name: string, query: URLSearchParams) => Promise<Page | undefined>;
 
 const address = "127.0.0.1";
 const defaultPort = 4050;
@@ -54,15 +56,14 @@ export function shareReading<T>(read: () => Promise<T>, maxAgeMs: number, now = 
     };
 }
 
-const HTML = "text/html; charset=utf-8";
-const NOT_FOUND: Answer = [404, "text/plain", "there is no such page; the key changes each time the command starts\n"];
+const NOT_FOUND = "there is no such page; the key changes each time the command starts";
 /** Each open tab has one. */
 const maxSharedPages = 50;
 
 /** Browsers ask again `refreshSec` after the last answer, and their clocks are not exact. */
 const maxAgeMsOf = ({ refreshSec }: ServeOptions): number => refreshSec * 1000 - 500;
 
-function createPageReader(options: ServeOptions): (hasKey: boolean) => Promise<Answer> {
+function createPageReader(options: ServeOptions): (hasKey: boolean) => Promise<Page> {
     const { stack, read, readDetail, refreshSec } = options;
     let status: SiteStatus | undefined;
     const readFailure = shareReading(async (): Promise<string | undefined> => {
@@ -76,11 +77,7 @@ function createPageReader(options: ServeOptions): (hasKey: boolean) => Promise<A
     return async (hasKey) => {
         const failure = await readFailure();
         const details = readDetail && (hasKey ? "open" : "locked");
-        return [
-            failure === undefined ? 200 : 503,
-            HTML,
-            renderLivePage({ stack, status, failure, refreshSec, details }),
-        ];
+        return [renderLivePage({ stack, status, failure, refreshSec, details }), failure === undefined ? 200 : 503];
     };
 }
 
@@ -89,14 +86,14 @@ function createDetailPageReader(options: ServeOptions): DetailPageReader {
     const readPage: DetailPageReader = async (name, query) => {
         try {
             const page = await readDetail?.(name, query);
-            return page === undefined ? NOT_FOUND : [200, HTML, renderDetailPage(stack, page, refreshSec)];
+            return page && [renderDetailPage(stack, page, refreshSec), 200];
         } catch (error) {
             // The server would log the address of a request that fails, and with it the key.
             const text = renderDetailPage(stack, { title: "Not available", main: "" }, refreshSec, firstLine(error));
-            return [isUsageError(error) ? 404 : 503, HTML, text];
+            return [text, isUsageError(error) ? 404 : 503];
         }
     };
-    const shared = new Map<string, () => Promise<Answer>>();
+    const shared = new Map<string, () => Promise<Page | undefined>>();
     return (name, query) => {
         const id = `${name}?${query.toString()}`;
         if (!shared.has(id) && shared.size === maxSharedPages) shared.clear();
@@ -112,17 +109,21 @@ const digestOf = (text: string): Buffer => createHash("sha256").update(text).dig
  * Every user of this machine can connect. The status has no secrets, but the output of tasks may, so those pages are below `/KEY/`.
  * A cookie would not do: browsers send it to every port of the machine.
  */
-function createHandler(options: ServeOptions, key: string): RequestHandler {
+function statusPageRoutes(options: ServeOptions, key: string): Routes {
     const readStatusPage = createPageReader(options);
     const readDetailPage = createDetailPageReader(options);
-    return ({ method, path, query, headers }) => {
-        if (!isLocalName(headers.host)) return [403, "text/plain", `open this page as http://${address}:PORT/\n`];
-        if (method !== "GET" && method !== "HEAD") return [405, "text/plain", "only GET and HEAD are allowed\n"];
-        if (path === "/") return readStatusPage(false);
-        const [, given = "", page = ""] = /^\/([^/]+)\/(\w*)$/.exec(path) ?? [];
-        if (!timingSafeEqual(digestOf(given), digestOf(key))) return NOT_FOUND;
-        return page === "" ? readStatusPage(true) : readDetailPage(page, query);
-    };
+    const send = (page: Page | undefined): Response =>
+        page === undefined ? refuse(404, NOT_FOUND) : answer(HTML, ...page);
+    return createRoutes()
+        .use((c, next) =>
+            isLocalName(c.req.header("host")) ? next() : refuse(403, `open this page as http://${address}:PORT/`),
+        )
+        .get("/", async () => send(await readStatusPage(false)))
+        .use("/:key/*", (c, next) =>
+            timingSafeEqual(digestOf(c.req.param("key")), digestOf(key)) ? next() : refuse(404, NOT_FOUND),
+        )
+        .get("/:key/", async () => send(await readStatusPage(true)))
+        .get("/:key/:page", async (c) => send(await readDetailPage(c.req.param("page"), readQuery(c))));
 }
 
 function explainListenError({ code, message }: NodeJS.ErrnoException, port: number): Error {
@@ -139,7 +140,9 @@ export async function startStatusServer(
     options: ServeOptions,
 ): Promise<{ readonly server: Server; readonly url: string; readonly keyUrl: string }> {
     const key = randomBytes(18).toString("base64url");
-    const server = createHttpServer(createHandler(options, key), {
+    // It loads the `fetch` of Node.js, which would slow every `status` down.
+    const { createHttpServer } = await import("../../programs/service/httpServer");
+    const server = createHttpServer(statusPageRoutes(options, key), {
         headers: securityHeaders,
         limits: { answerMs: maxReadingMs },
     });

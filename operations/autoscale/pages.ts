@@ -35,9 +35,10 @@ function formatAutoscalerMetrics({ pools, waiting, troubles }: AutoscalerStatus)
     ]);
 }
 
-export const createPages = (status: AutoscalerStatus): StatusPages => ({
-    page: () => formatPage("Autoscaler", html`<h1>Autoscaler</h1>\n<pre>${formatStatus(status)}</pre>`, 10),
-    status: () => status,
-    metrics: () => formatAutoscalerMetrics(status),
-    health: () => "ok",
-});
+export const createPages = (status: () => AutoscalerStatus) =>
+    ({
+        page: () => formatPage("Autoscaler", html`<h1>Autoscaler</h1>\n<pre>${formatStatus(status())}</pre>`, 10),
+        status,
+        metrics: () => formatAutoscalerMetrics(status()),
+        health: () => "ok",
+    }) satisfies StatusPages;

@@ -6,7 +6,7 @@ import { tryReadJson } from "../../programs/service/files";
 import { exitWith, logLine, messageOf } from "../../programs/service/process";
 import { securityHeaders } from "../observe/view/liveBody";
 import { Collector } from "./collector";
-import { createHandler } from "./server";
+import { frontPageRoutes } from "./server";
 import { connectSources } from "./sources";
 
 async function serve(file: string | undefined): Promise<void> {
@@ -16,8 +16,8 @@ async function serve(file: string | undefined): Promise<void> {
     if (settings === undefined)
         exitWith(2, `${file} cannot be read as JSON; \`pulumi-mesos up --refresh\` writes it again`);
     const collector = new Collector(settings, connectSources(settings), logLine);
-    const handler = createHandler(settings, () => collector.overview());
-    const server = await startPage(settings.listen, handler, { headers: securityHeaders });
+    const routes = frontPageRoutes(settings, () => collector.overview());
+    const server = await startPage(settings.listen, routes, { headers: securityHeaders });
     logLine(`listening on port ${(server.address() as AddressInfo).port}`);
     setInterval(() => void collector.collect(), settings.everySec * 1000);
     await collector.collect();

@@ -2,31 +2,28 @@
 import { BlockList, isIPv4 } from "node:net";
 import { readSitePages } from "../../programs/pages/pageFiles";
 import type { FrontPageFile } from "../../programs/pages/settings";
-import type { RequestHandler } from "../../programs/service/httpServer";
-import { formatJson } from "../../programs/service/statusServer";
+import { createRoutes, refuse, type Routes, say } from "../../programs/service/routes";
+import { answerJson } from "../../programs/service/statusServer";
 import type { Overview } from "./collector";
 import { renderFrontPage } from "./page";
 
-export function createHandler({ from, everySec }: FrontPageFile, overview: () => Overview): RequestHandler {
+export function frontPageRoutes({ from, everySec }: FrontPageFile, overview: () => Overview): Routes {
     const audience = new BlockList();
     for (const network of from) {
         const [address = "", prefix] = network.split("/");
         audience.addSubnet(address, Number(prefix));
     }
-    return ({ method, path, clientAddress, hasLogins, person }) => {
-        if (method !== "GET" && method !== "HEAD") return [405, "text/plain", "only GET and HEAD are allowed\n"];
-        // For rollouts and Prometheus, which need not be in the audience.
-        if (path === "/health") return [200, "text/plain", "ok\n"];
-        if (hasLogins === true && person === undefined)
-            return [403, "text/plain", `this page needs a login; open ${readSitePages()?.frontPage ?? "its domain"}\n`];
-        if (!isIPv4(clientAddress) || !audience.check(clientAddress))
-            return [
-                403,
-                "text/plain",
-                `${clientAddress} may not read this page; an administrator can add it to frontPage.from\n`,
-            ];
-        if (path === "/") return [200, "text/html; charset=utf-8", renderFrontPage(overview(), everySec)];
-        if (path === "/status.json") return [200, "application/json", formatJson(overview())];
-        return [404, "text/plain", "not found; see /, /status.json and /health\n"];
-    };
+    // `/health` is for rollouts and Prometheus, which need not be in the audience.
+    return createRoutes()
+        .get("/health", () => say(200, "ok"))
+        .use((c, next) => {
+            const { clientAddress, hasLogins, person } = c.var;
+            if (hasLogins === true && person === undefined)
+                refuse(403, `this page needs a login; open ${readSitePages()?.frontPage ?? "its domain"}`);
+            if (!isIPv4(clientAddress) || !audience.check(clientAddress))
+                refuse(403, `${clientAddress} may not read this page; an administrator can add it to frontPage.from`);
+            return next();
+        })
+        .get("/", (c) => c.html(renderFrontPage(overview(), everySec)))
+        .get("/status.json", () => answerJson(overview()));
 }

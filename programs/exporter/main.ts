@@ -4,7 +4,10 @@
  *   exporter.js FILE     serves /probe, with the parameters `job` and `host`, for the targets in the settings file
  */
 import type { Server } from "node:http";
-import { type Answer, createHttpServer, DEFAULT_LIMITS, type HttpRequest } from "../service/httpServer";
+import { DEFAULT_LIMITS } from "../service/connectionLimits";
+import { createHttpServer } from "../service/httpServer";
+import { createRoutes, say } from "../service/routes";
+import { answerMetrics } from "../service/statusServer";
 import { JobWatch } from "./jobs";
 import { formatSamples } from "./metrics";
 import { probeTarget } from "./probe";
@@ -33,23 +36,22 @@ export function createExporter(jobs: ExporterFile["jobs"], dueRunsFile?: string)
     const jobWatch = new JobWatch(dueRunsFile);
     const targets = new Map(Object.entries(jobs));
     const failures = new FailureLog();
-    const answerProbe = async ({ path, query }: HttpRequest): Promise<Answer> => {
-        const job = query.get("job") ?? "";
-        const target = targets.get(job)?.find(({ host }) => host === query.get("host"));
-        if (path !== "/probe" || target === undefined)
-            return [404, "text/plain", "use /probe?job=JOB&host=HOST with a job and a host of the site\n"];
+    const routes = createRoutes().get("/probe", async (c) => {
+        const job = c.req.query("job") ?? "";
+        const target = targets.get(job)?.find(({ host }) => host === c.req.query("host"));
+        if (target === undefined) return say(404, "use /probe?job=JOB&host=HOST with a job and a host of the site");
         let failure: string | undefined;
         const samples = await probeTarget(target, (line) => (failure = line), jobWatch);
         failures.update(job, target.host, failure);
-        return [200, "text/plain; version=0.0.4; charset=utf-8", formatSamples(samples)];
-    };
+        return answerMetrics(formatSamples(samples));
+    });
     // Prometheus may probe all targets at once.
     const targetCount = Object.values(jobs).flat().length;
     const limits = {
         connections: DEFAULT_LIMITS.connections + targetCount,
         connectionsPerClient: DEFAULT_LIMITS.connectionsPerClient + targetCount,
     };
-    return createHttpServer(answerProbe, { limits });
+    return createHttpServer(routes, { limits });
 }
 
 if (require.main === module) {

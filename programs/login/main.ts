@@ -11,10 +11,11 @@ import { RequestError, requestText } from "../../clients/http/request";
 import { firstLine } from "../../common/errors";
 import { asObject } from "../../common/json";
 import { readJson } from "../service/files";
-import { type Answer, startHttpServer } from "../service/httpServer";
+import { startHttpServer } from "../service/httpServer";
 import { exitWith, logLine, messageOf } from "../service/process";
 import { createMetric, formatMetrics } from "../service/prometheus";
-import { say } from "../service/token";
+import { createRoutes, type Routes, say } from "../service/routes";
+import { answerMetrics } from "../service/statusServer";
 import type { LoginFile } from "./settings";
 
 const RESTART_MS = 2000;
@@ -64,25 +65,39 @@ async function keepProxyRunning({ command: [program, ...args], socket }: LoginFi
     }
 }
 
-function answerReport(path: string, isProxyUp: boolean, issuerTrouble: string | undefined): Answer {
-    const isHealthy = isProxyUp || issuerTrouble !== undefined;
-    const trouble = issuerTrouble ?? (isProxyUp ? undefined : "oauth2-proxy does not run; see its log");
-    if (path === "/health") return say(isHealthy ? 200 : 503, trouble ?? "ok");
-    if (path !== "/metrics") return say(404, "not found; see /metrics and /health");
-    const metrics = formatMetrics("login_", [
-        createMetric("gauge", "proxy_up", "Whether oauth2-proxy accepts connections.", isProxyUp),
-        createMetric("gauge", "issuer_up", "Whether the issuer answers as it should.", issuerTrouble === undefined),
-    ]);
-    return [200, "text/plain; version=0.0.4; charset=utf-8", metrics];
-}
+const reportRoutes = (socket: string, issuerTrouble: () => string | undefined): Routes =>
+    createRoutes()
+        .get("/health", async () =>
+            issuerTrouble() !== undefined || (await isListening(socket))
+                ? say(200, issuerTrouble() ?? "ok")
+                : say(503, "oauth2-proxy does not run; see its log"),
+        )
+        .get("/metrics", async () => {
+            const metrics = [
+                createMetric(
+                    "gauge",
+                    "proxy_up",
+                    "Whether oauth2-proxy accepts connections.",
+                    await isListening(socket),
+                ),
+                createMetric(
+                    "gauge",
+                    "issuer_up",
+                    "Whether the issuer answers as it should.",
+                    issuerTrouble() === undefined,
+                ),
+            ];
+            return answerMetrics(formatMetrics("login_", metrics));
+        });
 
 async function supervise(file: string | undefined): Promise<void> {
     if (file === undefined) exitWith(2, "usage: login.js FILE");
     const settings = readJson(file) as LoginFile;
     void keepProxyRunning(settings);
     let issuerTrouble = await findIssuerTrouble(settings);
-    await startHttpServer({ port: settings.port }, async ({ path }) =>
-        answerReport(path, await isListening(settings.socket), issuerTrouble),
+    await startHttpServer(
+        { port: settings.port },
+        reportRoutes(settings.socket, () => issuerTrouble),
     );
     for (;;) {
         await sleep(issuerTrouble === undefined ? ASK_ISSUER_MS : RESTART_MS);

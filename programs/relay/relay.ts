@@ -11,8 +11,7 @@ import {
 } from "node:http";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
-import { limitConnections } from "../service/connectionLimits";
-import { DEFAULT_LIMITS } from "../service/httpServer";
+import { DEFAULT_LIMITS, limitConnections } from "../service/connectionLimits";
 import { messageOf } from "../service/process";
 import { checkClient } from "./localUser";
 import { awaitResponse, type Master, Masters, SCHEDULER_PATH } from "./masters";
@@ -100,7 +99,7 @@ class Relay {
     }
 }
 
-/** Has the limits of `createHttpServer`, which cannot pass on binary bodies or endless answers. */
+/** Has the limits of `createHttpServer`, but no routes: it pipes both directions as they are. */
 export function createRelay(settings: RelayFile, log: (line: string) => void): Server {
     const relay = new Relay(settings, log);
     const server = createServer((request, response) => void relay.answer(request, response));

@@ -7,6 +7,22 @@ export interface ConnectionLimits {
     readonly connectionsPerClient: number;
 }
 
+export interface HttpLimits extends ConnectionLimits {
+    readonly bodyBytes: number;
+    /** Time for the client to send the headers. */
+    readonly headersMs: number;
+    /** Time from the headers to the start of the answer. A client that stops reading is dropped after twice this time. */
+    readonly answerMs: number;
+}
+
+export const DEFAULT_LIMITS: HttpLimits = {
+    connections: 4096,
+    connectionsPerClient: 256,
+    bodyBytes: 64 * 1024,
+    headersMs: 10_000,
+    answerMs: 60_000,
+};
+
 /** Connections beyond the limits are closed at once. */
 export function limitConnections(server: Server, { connections, connectionsPerClient }: ConnectionLimits): void {
     const counts = new Map<string, number>();

@@ -4,9 +4,9 @@ import type { Waiting } from "../sharing/waiting";
 import type { Clearance } from "../sharing/yielding";
 import type { FailingWorkers } from "./failingWorkers";
 import { formatPage, formatSection, formatTroubles, linkToUrl } from "./html";
-import type { Answer } from "./httpServer";
 import { createMetric, type Metric } from "./prometheus";
-import { answerStatus, type StatusPages } from "./statusServer";
+import type { Routes } from "./routes";
+import { statusRoutes } from "./statusServer";
 
 export interface ProjectShare {
     readonly role: string;
@@ -79,18 +79,14 @@ ${sections}${formatSection("Hosts that are kept free", ["host", "for", "workers 
     );
 }
 
-export const statusPages = <S extends FrameworkStatus>(
+export const frameworkRoutes = <S extends FrameworkStatus>(
     report: () => S,
     formatReport: (status: S) => string,
     formatReportMetrics: (status: S) => string,
-): StatusPages => ({
-    page: () => formatReport(report()),
-    status: report,
-    metrics: () => formatReportMetrics(report()),
-    health: () => (report().leads ? "leads" : "stands by"),
-});
-
-export const answerRequest = (method: string, path: string, pages: StatusPages): Answer =>
-    method === "GET" || method === "HEAD"
-        ? answerStatus(path, pages)
-        : [405, "text/plain", "only GET and HEAD are allowed\n"];
+): Routes =>
+    statusRoutes({
+        page: () => formatReport(report()),
+        status: report,
+        metrics: () => formatReportMetrics(report()),
+        health: () => (report().leads ? "leads" : "stands by"),
+    });

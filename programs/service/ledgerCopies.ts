@@ -11,7 +11,7 @@ import {
 } from "../../clients/releases/ledger";
 import { fetchSigned, formatSigned } from "../../clients/releases/signature";
 import { readJson, writeText } from "./files";
-import type { Answer } from "./httpServer";
+import { answer } from "./routes";
 
 export interface CopiesConfig {
     /** Address of the store's page. */
@@ -96,7 +96,7 @@ export class LedgerCopies {
     }
 
     /** `/ledgers.json`: the copies whose digests are not among the store's, which it names in `known`. */
-    public answer(query: URLSearchParams): Answer {
+    public answer(query: URLSearchParams): Response {
         const known = query.get("known")?.split(",").filter(Boolean) ?? [];
         mkdirSync(this.dir, { recursive: true });
         const builds = readdirSync(this.dir).flatMap((name) => /^(.+)\.json$/.exec(name)?.[1] ?? []);
@@ -106,8 +106,8 @@ export class LedgerCopies {
     }
 
     /** An answer to the store. */
-    public sign(subject: string, value: unknown, query: URLSearchParams): Answer {
+    public sign(subject: string, value: unknown, query: URLSearchParams): Response {
         const keyFile = this.config.identity?.keyFile;
-        return [200, "application/json", formatSigned(value, { subject, keyFile }, query)];
+        return answer("application/json", formatSigned(value, { subject, keyFile }, query));
     }
 }

@@ -1,4 +1,4 @@
-/** Lets an HTTP server speak HTTPS too, on the same port. Its clients can then move one by one. */
+/** Lets an HTTP server speak HTTPS too, on the same port. Tokens then travel encrypted, while package managers, jobs and health checks, which do not know the site's authority, keep HTTP. */
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { createServer, type Server as TlsServer, type TlsOptions } from "node:tls";

@@ -1,26 +1,23 @@
 /** A program's pages: `/` for people, `/status.json` for programs, `/metrics` for Prometheus, `/health` for supervisors. */
-import type { Answer } from "./httpServer";
+import { answer, createRoutes, type HttpContext, type Routes, say } from "./routes";
 
 export interface StatusPages {
-    readonly page: () => string;
-    readonly status: () => unknown;
-    readonly metrics: () => string;
-    readonly health: () => string;
+    readonly page: (c: HttpContext) => string;
+    readonly status: (c: HttpContext) => unknown;
+    readonly metrics: (c: HttpContext) => string;
+    readonly health: (c: HttpContext) => string;
 }
 
 export const formatJson = (value: unknown): string => `${JSON.stringify(value, undefined, 2)}\n`;
 
-export function answerStatus(path: string, { page, status, metrics, health }: StatusPages): Answer {
-    switch (path) {
-        case "/":
-            return [200, "text/html; charset=utf-8", page()];
-        case "/status.json":
-            return [200, "application/json", formatJson(status())];
-        case "/metrics":
-            return [200, "text/plain; version=0.0.4; charset=utf-8", metrics()];
-        case "/health":
-            return [200, "text/plain", `${health()}\n`];
-        default:
-            return [404, "text/plain", "not found; see /, /status.json, /metrics and /health\n"];
-    }
-}
+/** Indented, for people who read it with curl. */
+export const answerJson = (value: unknown): Response => answer("application/json", formatJson(value));
+
+export const answerMetrics = (text: string): Response => answer("text/plain; version=0.0.4; charset=utf-8", text);
+
+export const statusRoutes = ({ page, status, metrics, health }: StatusPages): Routes =>
+    createRoutes()
+        .get("/", (c) => c.html(page(c)))
+        .get("/status.json", (c) => answerJson(status(c)))
+        .get("/metrics", (c) => answerMetrics(metrics(c)))
+        .get("/health", (c) => say(200, health(c)));

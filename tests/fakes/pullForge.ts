@@ -4,7 +4,8 @@
  */
 import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { type HttpRequest, startHttpServer } from "../../programs/service/httpServer";
+import { startHttpServer } from "../../programs/service/httpServer";
+import { answer, createRoutes, type HttpContext, readPath, readQuery } from "../../programs/service/routes";
 import recorded from "./recordedForges.json";
 
 export interface FakePull {
@@ -78,10 +79,11 @@ export class PullForge {
     private server: Server | undefined;
 
     public async start(host = "127.0.0.1"): Promise<string> {
-        this.server = await startHttpServer({ host, port: 0 }, async (request) => {
-            const [status, body] = await this.answer(request);
-            return [status, "application/json", JSON.stringify(body)];
+        const routes = createRoutes().all("*", async (c) => {
+            const [status, body] = await this.answer(c);
+            return answer("application/json", JSON.stringify(body), status);
         });
+        this.server = await startHttpServer({ host, port: 0 }, routes);
         return `http://${host}:${(this.server.address() as AddressInfo).port}`;
     }
 
@@ -108,15 +110,16 @@ export class PullForge {
         return this.statuses.filter(({ pipeline }) => pipeline === id).at(-1)?.["state"];
     }
 
-    private async answer({ method, path, query, headers, readBody }: HttpRequest): Promise<[number, unknown]> {
+    private async answer(c: HttpContext): Promise<[number, unknown]> {
+        const [method, path, query, headers] = [c.req.method, readPath(c), readQuery(c), c.req.header()];
         this.requests.push(`${method} ${path}`);
         const kind = path.startsWith("/repos/") ? "github" : "gitlab";
-        const token = kind === "github" ? headers.authorization?.replace("Bearer ", "") : headers["private-token"];
+        const token = kind === "github" ? headers["authorization"]?.replace("Bearer ", "") : headers["private-token"];
         if (token !== this.token) return [401, { message: "Unauthorized" }];
         const [, project = "", commit] =
             new RegExp(`^/\\w+/(site/app|${PROJECT}|${FORK})/statuses/(\\w{40})$`).exec(path) ?? [];
         if (method === "POST" && commit !== undefined)
-            return this.addStatus(kind, { ...(JSON.parse(await readBody()) as object), project, commit });
+            return this.addStatus(kind, { ...(JSON.parse(await c.req.text()) as object), project, commit });
         const [, number] = /\/merge_requests\/(\d+)$/.exec(path) ?? [];
         if (number !== undefined) return [200, { head_pipeline: this.heads.get(Number(number)) ?? null }];
         const merge = this.pipelines.find(({ sha }) => path.endsWith(`/repository/commits/${sha}`));

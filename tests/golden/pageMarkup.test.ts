@@ -75,7 +75,7 @@ const pages = {
         reasons: [{ text: "t", evidence: ["e"], fix: "run `up`" }],
         notes: ["n"],
     }),
-    autoscaler: withSample((data) => createPages(data).page(), {
+    autoscaler: withSample((data) => createPages(() => data).page(), {
         pools: [],
         waiting: [{ name: "w", count: 1 }],
         troubles,

@@ -6,10 +6,11 @@ import { type MissingTasks, type Placement, placeTasks, REFUSE_SEC } from "../..
 import { isStuck } from "../../../programs/service/tasks";
 import { TaskTracker } from "../../../programs/service/taskTracker";
 import type { Waiting } from "../../../programs/sharing/waiting";
+import { refuse } from "../../../programs/service/routes";
 import { Cluster, clusterKey } from "./cluster";
 import { explainExit } from "./launch";
 import { QuotaUse } from "./quotas";
-import { type Failure, type Lease, type LeaseAnswer, Refusal } from "./requests";
+import type { Failure, Lease, LeaseAnswer } from "./requests";
 import { type Config, rolesOf } from "./settings";
 import { type Claim, planTransfers } from "./shares";
 import { findMisfit, fitsInto, limitSize, NOTHING, type Size, subtractSize, sumSizes } from "./sizes";
@@ -51,7 +52,7 @@ export class ClusterTracker extends TaskTracker<Worker, MissingWorkers> {
         super(config, rolesOf(config));
     }
 
-    /** @throws {Refusal} */
+    /** The notebook shows the message of a refusal. */
     public renewLease(user: string, lease: Lease, nowMs: number): LeaseAnswer {
         const cluster = this.clusters.get(clusterKey(user, lease.cluster)) ?? this.addCluster(user, lease, nowMs);
         // A request that is late or repeated must not undo a newer one.
@@ -63,18 +64,18 @@ export class ClusterTracker extends TaskTracker<Worker, MissingWorkers> {
     private addCluster(user: string, lease: Lease, nowMs: number): Cluster {
         const { users, agents, clustersPerUser } = this.config;
         const owner = users[user];
-        if (owner === undefined) throw new Refusal("the user is unknown", 403);
+        if (owner === undefined) refuse(403, "the user is unknown");
         // A cluster that has workers keeps them when the site changes.
         const misfit = findMisfit(lease.size, Object.values(agents), owner.limits);
-        if (misfit !== undefined && lease.connected.length === 0) throw new Refusal(misfit);
+        if (misfit !== undefined && lease.connected.length === 0) refuse(400, misfit);
         const others = [...this.clusters.values()].filter((cluster) => cluster.user === user);
         // The former cluster at this address has ended. So have silent ones, if their notebook has restarted on other ports.
         const former = others.find((cluster) => cluster.lease.scheduler === lease.scheduler);
-        if (former !== undefined && former.lease.sentMs > lease.sentMs) throw new Refusal("this cluster has ended");
+        if (former !== undefined && former.lease.sentMs > lease.sentMs) refuse(400, "this cluster has ended");
         if (former !== undefined) this.clusters.delete(former.key);
         else if (others.length >= clustersPerUser) {
             const [oldest] = others.sort((a, b) => a.renewedMs - b.renewedMs);
-            if (oldest?.isActive(nowMs) !== false) throw new Refusal(`${user} already has ${others.length} clusters`);
+            if (oldest?.isActive(nowMs) !== false) refuse(400, `${user} already has ${others.length} clusters`);
             this.clusters.delete(oldest.key);
         }
         const cluster = new Cluster(user, owner, lease, nowMs);

@@ -9,7 +9,7 @@ import { startPage } from "../../../programs/pages/server";
 import { exitWithError, loadConfig, runFramework } from "../../../programs/service/run";
 import { AnalysisFramework } from "./framework";
 import type { AnalysisStatus } from "./report";
-import { createHandler } from "./server";
+import { analysisRoutes } from "./server";
 import { readConfig } from "./settings";
 
 const PROGRAM = "mesos-analysis";
@@ -27,7 +27,7 @@ async function runAnalysis(argv: readonly string[]): Promise<void> {
         tasksName: "workers",
         createFramework: (parts) => new AnalysisFramework({ ...parts, config }),
         startServer: (status, framework) =>
-            startPage(listen, createHandler({ status, tokens, tracker: () => framework()?.tracker })),
+            startPage(listen, analysisRoutes({ status, tokens, tracker: () => framework()?.tracker })),
     });
 }
 

@@ -1,18 +1,8 @@
 /** What pulumi_mesos_dask sends. Requests are signed with the user's token, which is itself never sent. */
 import { createHmac, timingSafeEqual } from "node:crypto";
 import * as z from "zod";
-import type { HttpRequest } from "../../../programs/service/httpServer";
+import { type HttpContext, parseBody, refuse } from "../../../programs/service/routes";
 import { sizeFields } from "./settings";
-
-/** Its message is shown in the notebook. */
-export class Refusal extends Error {
-    public constructor(
-        message: string,
-        public readonly status = 400,
-    ) {
-        super(message);
-    }
-}
 
 /** An older request may be a recording. */
 const MAX_AGE_SEC = 120;
@@ -48,31 +38,22 @@ function isSigned(text: string, signature: string, token: string): boolean {
     return given.length === expected.length && timingSafeEqual(given, expected);
 }
 
-function parseBody<T>(schema: z.ZodType<T>, body: string): T {
-    try {
-        return schema.parse(JSON.parse(body));
-    } catch (error) {
-        if (!(error instanceof z.ZodError)) throw new Refusal("the request is not JSON");
-        throw new Refusal(error.issues.map(({ path, message }) => `${path.join(".")}: ${message}`).join("; "));
-    }
-}
-
 /**
+ * The notebook shows the message of a refusal.
  * @param tokens by user
- * @throws {Refusal}
  */
 export async function readSigned<T extends { readonly sentMs: number }>(
-    { path, headers, readBody }: HttpRequest,
+    { req }: HttpContext,
     schema: z.ZodType<T>,
     tokens: ReadonlyMap<string, string>,
 ): Promise<{ readonly user: string; readonly content: T }> {
-    const user = String(headers["x-user"]);
+    const user = req.header("x-user") ?? "";
     const token = tokens.get(user);
-    const body = await readBody();
-    if (token === undefined || !isSigned(`${path}\n${body}`, String(headers["x-signature"]), token))
-        throw new Refusal("the user is unknown, or has another token", 403);
+    const body = await req.text();
+    if (token === undefined || !isSigned(`${req.path}\n${body}`, req.header("x-signature") ?? "", token))
+        refuse(403, "the user is unknown, or has another token");
     const content = parseBody(schema, body);
     if (Math.abs(Date.now() - content.sentMs) > MAX_AGE_SEC * 1000)
-        throw new Refusal(`the clocks of this host and of the framework differ by more than ${MAX_AGE_SEC} s`, 403);
+        refuse(403, `the clocks of this host and of the framework differ by more than ${MAX_AGE_SEC} s`);
     return { user, content };
 }

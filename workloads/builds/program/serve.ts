@@ -5,13 +5,14 @@ import type { Server } from "node:http";
 import { join } from "node:path";
 import { quoteForShell } from "../../../common/formats/shell";
 import { startPage } from "../../../programs/pages/server";
-import type { Answer, FileAnswer } from "../../../programs/service/httpServer";
-import { answerStatus, formatJson } from "../../../programs/service/statusServer";
-import { answerBuilder, isBuilderRequest } from "./builderRequests";
-import { answerReleases } from "./chain/requests";
+import { type HttpContext, PLAIN_TEXT, readPath, type Routes } from "../../../programs/service/routes";
+import { sendFile } from "../../../programs/service/sendFile";
+import { answerJson, statusRoutes } from "../../../programs/service/statusServer";
+import { builderRoutes } from "./builderRequests";
+import { releaseRoutes } from "./chain/requests";
 import { putText } from "./delivery/files";
-import { answerStorePath, NOT_FOUND } from "./httpStore";
-import { answerLauncher } from "./launcher/requests";
+import { answerStorePath } from "./httpStore";
+import { launcherRoutes } from "./launcher/requests";
 import { servedDir } from "./mirror";
 import { abridgeStatus } from "./outcomes";
 import packScript from "./pack.sh";
@@ -61,45 +62,38 @@ function listFiles(dir: string, prefix = ""): string[] {
     });
 }
 
-type StoreAnswer = Answer | FileAnswer;
-
-export function answerPath(path: string, store: Store, isBrief = false): StoreAnswer {
-    if (path.startsWith("/results/")) return answerResult(path, store);
-    return answerStatus(path, {
-        page: () => formatStorePage(store.status()),
-        status: () => (isBrief ? abridgeStatus(store.status()) : store.status()),
-        metrics: () => formatStoreMetrics(store.status()),
-        health: () => "keeps",
-    });
-}
-
 /** `/results/RUN/`, `/results/RUN/run.json` or `/results/RUN/log/FILE` */
-function answerResult(path: string, store: Store): StoreAnswer {
-    const [, , name = "", ...rest] = path.split("/");
+function answerResult(c: HttpContext, store: Store): Response | Promise<Response> {
+    const [, , name = "", ...rest] = readPath(c).split("/");
     const run = store.findRun(name);
-    if (run === undefined) return NOT_FOUND;
+    if (run === undefined) return c.notFound();
     const folder = store.folderOf(run);
     const file = rest.join("/");
-    if (file === "run.json") return [200, "application/json", formatJson(run)];
+    if (file === "run.json") return answerJson(run);
     const files = listFiles(folder).filter((entry) => entry.startsWith("log/"));
-    if (file === "") return [200, "text/html; charset=utf-8", formatRunPage(run, files, store.ledger.find(name))];
+    if (file === "") return c.html(formatRunPage(run, files, store.ledger.find(name)));
     // Only listed files are sent, so no path leads out of the folder.
-    return files.includes(file) ? { file: join(folder, file) } : NOT_FOUND;
+    return files.includes(file) ? sendFile(c, join(folder, file), PLAIN_TEXT) : c.notFound();
 }
 
+const storeRoutes = (store: Store): Routes =>
+    statusRoutes({
+        page: () => formatStorePage(store.status()),
+        status: (c) => (c.req.query("brief") === undefined ? store.status() : abridgeStatus(store.status())),
+        metrics: () => formatStoreMetrics(store.status()),
+        health: () => "keeps",
+    })
+        .route("/", builderRoutes(store))
+        .route("/releases", releaseRoutes(store))
+        .route("/launcher", launcherRoutes(store))
+        .get("/store/*", (c) => answerStorePath(c, store.pathTo("store")))
+        .get("/results/*", (c) => answerResult(c, store));
+
 export const startPageServer = (port: number, store: Store): Promise<Server> =>
-    startPage(
-        { port },
-        (request) => {
-            const { path } = request;
-            if (isBuilderRequest(request)) return answerBuilder(request, store);
-            if (path.startsWith("/releases/")) return answerReleases(request, store);
-            if (path.startsWith("/launcher/")) return answerLauncher(request, store.launcher, store.launchTokenFile);
-            if (/^\/store(\/|$)/.test(path)) return answerStorePath(store.pathTo("store"), path.slice("/store".length));
-            return answerPath(path, store, request.query.has("brief"));
-        },
-        { tokenFile: () => store.tokenFile, headers: { "WWW-Authenticate": 'Basic realm="releases"' } },
-    );
+    startPage({ port }, storeRoutes(store), {
+        tokenFile: () => store.tokenFile,
+        headers: { "WWW-Authenticate": 'Basic realm="releases"' },
+    });
 
 export function gitDaemonArguments(config: StoreConfig): string[] {
     const served = servedDir(config);

@@ -7,12 +7,11 @@
 import { readFileSync, statSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import * as z from "zod";
-import { startPage } from "../../../programs/pages/server";
 import { exitWith, logLine, messageOf, VERSION } from "../../../programs/service/process";
 import { workFaults } from "./faults";
 import { identifyService } from "./identity";
 import { CampaignRun } from "./run";
-import { answerRequest, HEADERS } from "./server";
+import { startCampaignServer } from "./server";
 import { type Campaign, campaignSchema } from "./settings";
 
 class SettingsError extends Error {}
@@ -46,12 +45,7 @@ function followSettings(file: string): () => Campaign {
 
 async function runCampaign(readCampaign: () => Campaign): Promise<void> {
     const run = new CampaignRun({ readCampaign, version: VERSION, log: logLine });
-    const listen = { port: readCampaign().statusPort };
-    await startPage(listen, (request) => answerRequest(run, readCampaign().tokenFile, request), {
-        headers: HEADERS,
-        tokenFile: () => readCampaign().tokenFile,
-        receive: (request, body) => run.transfers.receive(request, body),
-    });
+    await startCampaignServer(readCampaign().statusPort, run, () => readCampaign().tokenFile);
     const stopCampaign = (signal: string): void => {
         logLine(`${signal}: stopping; finished tasks are kept`);
         run.stop();

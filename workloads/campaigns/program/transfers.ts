@@ -13,17 +13,17 @@ import { open, rename, rm, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { flush } from "../../../programs/service/files";
-import type { Answer, FileAnswer, HttpRequest } from "../../../programs/service/httpServer";
-import { say } from "../../../programs/service/token";
+import { createRoutes, type HttpContext, readPath, refuse, type Routes, say } from "../../../programs/service/routes";
+import { sendFile } from "../../../programs/service/sendFile";
 import { describeLackOfRoom, RESERVE_BYTES } from "./checks";
 
 const TRANSFER = /^\/transfers\/([a-z][a-z\d-]*\.[\da-f]{32})\/(\w[\w.+-]*)$/;
 /** Tasks try again well within this time. */
 const WAITING_MS = 20_000;
-const GIVEN_UP = say(410, "The campaign has no such attempt.");
-const NO_ROOM = say(507, "The campaign's disk is full. Try again later.");
+const GIVEN_UP = "The campaign has no such attempt.";
+const NO_ROOM = "The campaign's disk is full. Try again later.";
 
-export const isTransfer = ({ path }: HttpRequest): boolean => path.startsWith("/transfers/");
+export const TRANSFER_PATH = "/transfers/*";
 
 export class Transfers {
     /** What the results that are arriving have yet to write. */
@@ -39,23 +39,26 @@ export class Transfers {
         return refusal === undefined || Date.now() - refusal.timeMs > WAITING_MS ? [] : [refusal.trouble];
     }
 
-    private locate({ path }: HttpRequest, side: "get" | "put"): { folder: string; name: string } | undefined {
-        const [, attempt, name] = TRANSFER.exec(path) ?? [];
+    public createRoutes(): Routes {
+        return createRoutes()
+            .get(TRANSFER_PATH, (c) => {
+                const { folder, name } = this.locate(c, "get");
+                return sendFile(c, join(folder, name));
+            })
+            .put(TRANSFER_PATH, (c) => this.receive(c));
+    }
+
+    private locate(c: HttpContext, side: "get" | "put"): { folder: string; name: string } {
+        const [, attempt, name] = TRANSFER.exec(readPath(c)) ?? [];
         const run = this.findRun();
-        if (run === undefined || attempt === undefined || name === undefined) return undefined;
+        if (run === undefined || attempt === undefined || name === undefined) refuse(410, GIVEN_UP);
         const folder = join(run, "_incoming", attempt, side);
-        return existsSync(folder) ? { folder, name } : undefined;
+        return existsSync(folder) ? { folder, name } : refuse(410, GIVEN_UP);
     }
 
-    public send(request: HttpRequest): Answer | FileAnswer {
-        const place = this.locate(request, "get");
-        return place === undefined ? GIVEN_UP : { file: join(place.folder, place.name), isDownload: true };
-    }
-
-    public async receive(request: HttpRequest, body: Readable): Promise<Answer> {
-        const place = this.locate(request, "put");
-        if (place === undefined) return GIVEN_UP;
-        const bytes = Number(request.headers["content-length"]);
+    private async receive(c: HttpContext): Promise<Response> {
+        const place = this.locate(c, "put");
+        const bytes = Number(c.req.header("content-length"));
         if (!Number.isSafeInteger(bytes)) return say(411, "The request needs a Content-Length.");
         try {
             const { bavail, bsize } = await statfs(place.folder);
@@ -63,14 +66,14 @@ export class Transfers {
             if (bytes > 0 && bytes > freeBytes - RESERVE_BYTES) {
                 const trouble = describeLackOfRoom(this.findRun() ?? "", freeBytes, bytes);
                 this.refusal = { trouble, timeMs: Date.now() };
-                return NO_ROOM;
+                return say(507, NO_ROOM);
             }
-            await this.store(body, bytes, place.folder, place.name);
+            await this.store(c.env.incoming, bytes, place.folder, place.name);
             return say(201, "Stored.");
         } catch (error) {
             const { code } = error as NodeJS.ErrnoException;
-            if (code === "ENOENT") return GIVEN_UP;
-            if (code === "ENOSPC" || code === "EDQUOT") return NO_ROOM;
+            if (code === "ENOENT") return say(410, GIVEN_UP);
+            if (code === "ENOSPC" || code === "EDQUOT") return say(507, NO_ROOM);
             throw error;
         }
     }

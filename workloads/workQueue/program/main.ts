@@ -7,10 +7,10 @@
 import { ENDED_PATH } from "../../../clients/endedWorkers";
 import { readSecretFile } from "../../../clients/scheduler";
 import { startPage } from "../../../programs/pages/server";
-import { answerRequest, statusPages } from "../../../programs/service/frameworkStatus";
-import type { Answer } from "../../../programs/service/httpServer";
+import { frameworkRoutes } from "../../../programs/service/frameworkStatus";
+import { type Routes, say } from "../../../programs/service/routes";
 import { exitWithError, loadConfig, runFramework } from "../../../programs/service/run";
-import { formatJson } from "../../../programs/service/statusServer";
+import { answerJson } from "../../../programs/service/statusServer";
 import { WorkQueueFramework } from "./framework";
 import { formatWorkQueueMetrics, formatWorkQueuePage, type WorkQueueStatus } from "./report";
 import { type Config, readConfig } from "./settings";
@@ -20,15 +20,17 @@ const PROGRAM = "mesos-workqueue";
 /** Work Queue reads the file as it is: a newline at its end is part of the password. */
 export const readPassword = (file: string): string => readSecretFile(file, "the password of the Work Queue managers");
 
-/** @param framework undefined while another instance leads */
-export function answerEnded(
-    framework: Pick<WorkQueueFramework, "tracker"> | undefined,
-    project: string | null,
-): Answer {
-    if (project === null) return [400, "text/plain", `name a project: ${ENDED_PATH}?project=NAME\n`];
-    if (framework === undefined) return [503, "text/plain", "this instance stands by; ask the leader\n"];
-    return [200, "application/json", formatJson(framework.tracker.listEnded(project, Date.now()))];
-}
+/** @param framework returns undefined while another instance leads */
+export const workQueueRoutes = (
+    status: () => WorkQueueStatus,
+    framework: () => Pick<WorkQueueFramework, "tracker"> | undefined,
+): Routes =>
+    frameworkRoutes(status, formatWorkQueuePage, formatWorkQueueMetrics).get(ENDED_PATH, (c) => {
+        const [project, tracker] = [c.req.query("project"), framework()?.tracker];
+        if (project === undefined) return say(400, `name a project: ${ENDED_PATH}?project=NAME`);
+        if (tracker === undefined) return say(503, "this instance stands by; ask the leader");
+        return answerJson(tracker.listEnded(project, Date.now()));
+    });
 
 async function runWorkQueue(config: Config): Promise<void> {
     const { passwordFile, http } = config;
@@ -38,14 +40,8 @@ async function runWorkQueue(config: Config): Promise<void> {
         config,
         tasksName: "workers",
         createFramework: (parts) => new WorkQueueFramework({ ...parts, config, password }),
-        startServer: (status, framework) => {
-            const pages = statusPages(status, formatWorkQueuePage, formatWorkQueueMetrics);
-            return startPage({ port: http.port, host: http.bind }, ({ method, path, query }) =>
-                method === "GET" && path === ENDED_PATH
-                    ? answerEnded(framework(), query.get("project"))
-                    : answerRequest(method, path, pages),
-            );
-        },
+        startServer: (status, framework) =>
+            startPage({ port: http.port, host: http.bind }, workQueueRoutes(status, framework)),
     });
 }
 

@@ -2,9 +2,10 @@
 import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { type Answer, type RequestHandler, startHttpServer } from "../../../../programs/service/httpServer";
+import { startHttpServer } from "../../../../programs/service/httpServer";
+import { createRoutes, type Routes } from "../../../../programs/service/routes";
 import type { Delivery } from "../../../../workloads/builds/program/delivery/delivery";
-import { answerDelivery } from "../../../../workloads/builds/program/delivery/serve";
+import { deliveryRoutes } from "../../../../workloads/builds/program/delivery/serve";
 import type { LauncherStatus } from "../../../../workloads/builds/program/launcher/storeLauncher";
 import { startPageServer } from "../../../../workloads/builds/program/serve";
 import { formatCampaignPage } from "../../../../workloads/campaigns/program/page";
@@ -17,18 +18,23 @@ export const [GOOD, BAD, HELD] = [makeRun(1), makeRun(3), makeRun(4)];
 
 export const portOf = (server: Server): number => (server.address() as AddressInfo).port;
 const urlOf = (server: Server): string => `http://127.0.0.1:${portOf(server)}/`;
-const listen = (handler: RequestHandler): Promise<Server> => startHttpServer({ host: "127.0.0.1", port: 0 }, handler);
-const json = (body: unknown): Answer => [200, "application/json", JSON.stringify(body)];
+const listen = (routes: Routes): Promise<Server> => startHttpServer({ host: "127.0.0.1", port: 0 }, routes);
 
-const serveApi = (answers: Readonly<Record<string, unknown>>, password = ""): Promise<Server> =>
-    listen(({ path, headers: { authorization = "" } }) =>
-        Buffer.from(authorization.slice("Basic ".length), "base64").toString().endsWith(password)
-            ? json(answers[path] ?? [])
-            : [401, "text/plain", ""],
+const serveApi = (answers: Readonly<Record<string, object>>, password = ""): Promise<Server> =>
+    listen(
+        createRoutes().all("*", (c) =>
+            atob(c.req.header("authorization")?.slice("Basic ".length) ?? "").endsWith(password)
+                ? c.json(answers[c.req.path] ?? [])
+                : c.text("", 401),
+        ),
     );
 
-const servePage = <T>(status: T, format: (status: T) => string): Promise<Server> =>
-    listen(({ path }) => (path === "/status.json" ? json(status) : [200, "text/html; charset=utf-8", format(status)]));
+const servePage = <T extends object>(status: T, format: (status: T) => string): Promise<Server> =>
+    listen(
+        createRoutes().get("*", (c) =>
+            c.req.path === "/status.json" ? c.json<object>(status) : c.html(format(status)),
+        ),
+    );
 
 const ROLES = [
     { name: "montecarlo", weight: 1, allocated: { cpus: 104, mem: 208_000 } },
@@ -73,7 +79,7 @@ export async function startSources(dir: string): Promise<Record<string, Server>>
             }) as const,
     );
     const status = () => ({ items: items.map((item) => ({ ...item, standing: "released" })), troubles: [] });
-    const delivery = await listen((request) => answerDelivery(request, dir, { status } as unknown as Delivery));
+    const delivery = await listen(deliveryRoutes(dir, { status } as unknown as Delivery));
     const release = { ...VERDICTS[0], format: "cvmfs", location: `/cvmfs/sw.test/${HELD.run}` } as const;
     const validation = await servePage(campaignStatus({ release, verdicts: VERDICTS }), formatCampaignPage);
     const failed = makeRun(2, {

@@ -3,9 +3,8 @@ import { X509Certificate } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import type { RequestHandler } from "../../../../programs/service/httpServer";
-import { describeSender } from "../../../../programs/service/parameters";
-import { isOwner, say } from "../../../../programs/service/token";
+import { type HttpContext, say } from "../../../../programs/service/routes";
+import { describeSender, isOwner } from "../../../../programs/service/token";
 import { Issuer } from "../../../support/issuer";
 import { isListening, reservePort } from "../../../support/ports";
 import { releaseSite } from "../../../support/releaseSite";
@@ -61,9 +60,9 @@ const FORWARDED_GROUP = `Basic ${Buffer.from(`${LDAP_GROUP}:none`).toString("bas
         });
 
     /** Like the site's pages: everybody reads folders, and only owners the rest. */
-    const answer: RequestHandler = (request) => {
-        if (request.path.endsWith("/")) return say(200, `cookie: ${request.headers.cookie ?? "none"}`);
-        return isOwner(request, join(bed.dir, "token")) ? say(200, describeSender(request)) : say(401, "no token");
+    const answer = (c: HttpContext): Response => {
+        if (c.req.path.endsWith("/")) return say(200, `cookie: ${c.req.header("cookie") ?? "none"}`);
+        return isOwner(c, join(bed.dir, "token")) ? say(200, describeSender(c)) : say(401, "no token");
     };
 
     async function logIn(name: string): Promise<Visitor> {

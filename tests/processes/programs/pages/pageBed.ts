@@ -13,7 +13,7 @@ import { reloadHaproxy } from "../../../../programs/discovery/haproxyMaster";
 import type { LoadBalancerFile } from "../../../../programs/discovery/settings";
 import { startPage } from "../../../../programs/pages/server";
 import { writeText } from "../../../../programs/service/files";
-import type { RequestHandler } from "../../../../programs/service/httpServer";
+import { createRoutes, type HttpContext } from "../../../../programs/service/routes";
 import { fillSecrets } from "../../../../site";
 import { listServices } from "../../../../site/plan/services";
 import { bundlePath } from "../../../support/bundles";
@@ -118,10 +118,10 @@ export class PageBed {
 
     public read = (name: string): string => readFileSync(join(this.dir, name), "utf8");
 
-    public async servePage(port: number, handle: RequestHandler): Promise<void> {
+    public async servePage(port: number, handle: (c: HttpContext) => Response): Promise<void> {
         process.env["MESOS_PAGES_FILE"] = join(this.dir, "pages.json");
         const tokenFile = (): string => join(this.dir, "token");
-        this.servers.push(await startPage({ port, host: "127.0.0.1" }, handle, { tokenFile }));
+        this.servers.push(await startPage({ port, host: "127.0.0.1" }, createRoutes().all("*", handle), { tokenFile }));
     }
 
     private configureBalancer(): { file: string; socket: string } {

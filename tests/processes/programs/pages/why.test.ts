@@ -19,9 +19,9 @@ test("the token arrives, and not in plain text", async () => {
     });
     await bed.install(declared);
     const seen: unknown[] = [];
-    await bed.servePage(port, (request) => {
-        seen.push([request.isEncrypted, hasToken(request, join(bed.dir, "token"))]);
-        return [200, "application/json", JSON.stringify(campaignStatus())];
+    await bed.servePage(port, (c) => {
+        seen.push([c.req.url.startsWith("https:"), hasToken(c, join(bed.dir, "token"))]);
+        return c.json(campaignStatus());
     });
     const planned = planSite(declared);
     if ("issues" in planned) throw new Error(JSON.stringify(planned.issues));

@@ -8,7 +8,7 @@ import type { Decision, PublishedRun } from "../../../../clients/releases/types"
 import { startHttpServer } from "../../../../programs/service/httpServer";
 import { Delivery } from "../../../../workloads/builds/program/delivery/delivery";
 import { readLinkTarget } from "../../../../workloads/builds/program/delivery/files";
-import { answerDelivery } from "../../../../workloads/builds/program/delivery/serve";
+import { deliveryRoutes } from "../../../../workloads/builds/program/delivery/serve";
 import { deliverySchema } from "../../../../workloads/builds/program/delivery/settings";
 import { type CampaignBed, campaignTest, production, TOKEN } from "../../../support/campaignBed";
 import { reservePort } from "../../../support/ports";
@@ -45,7 +45,7 @@ async function startChain(bed: CampaignBed) {
         freeMiB: 0,
     });
     const delivery = new Delivery({ config, signal: stop.signal, log: () => undefined });
-    const server = await startHttpServer({ port }, (request) => answerDelivery(request, config.dir, delivery));
+    const server = await startHttpServer({ port }, deliveryRoutes(config.dir, delivery));
     const build = () => farm.build(["Reco"], { qa: undefined, follow: { source: "reco", hasSchedule: false } });
     const launcher = {
         listRuns: () => Promise.resolve([]),

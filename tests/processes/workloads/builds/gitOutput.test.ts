@@ -2,17 +2,14 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type RequestHandler, startHttpServer } from "../../../../programs/service/httpServer";
+import { startHttpServer } from "../../../../programs/service/httpServer";
+import { createRoutes, say } from "../../../../programs/service/routes";
 import { updateCopy } from "../../../../workloads/builds/program/git";
 
-const repeatLogin: RequestHandler = ({ headers: { authorization } }) =>
-    authorization === undefined
-        ? [401, "text/plain", ""]
-        : [
-              403,
-              "text/plain",
-              `${Buffer.from(authorization.slice("Basic ".length), "base64").toString()} has expired\n`,
-          ];
+const repeatLogin = createRoutes().all("*", (c) => {
+    const login = c.req.header("authorization")?.slice("Basic ".length);
+    return login === undefined ? say(401, "") : say(403, `${atob(login)} has expired`);
+});
 
 test("git finds logins at any path, and its messages do not repeat them", async () => {
     const dir = mkdtempSync(join(tmpdir(), "git-"));

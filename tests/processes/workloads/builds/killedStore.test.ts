@@ -9,6 +9,7 @@ import { openStore } from "../../../../cli/build/launchers";
 import { runBuild } from "../../../../cli/build/runBuild";
 import { quoteForShell } from "../../../../common/formats/shell";
 import { startHttpServer } from "../../../../programs/service/httpServer";
+import { createRoutes } from "../../../../programs/service/routes";
 import type { LauncherText } from "../../../../workloads/builds/program/launcher/settings";
 import type { BuildText, StoreText } from "../../../../workloads/builds/program/settings";
 import type { StoreStatus } from "../../../../workloads/builds/program/store";
@@ -96,12 +97,13 @@ beforeAll(async () => {
     const ports = { rsync: await reservePort(), git: await reservePort(), page: await reservePort() };
     const verdictPort = await reservePort();
     page = `http://127.0.0.1:${ports.page}/`;
-    validation = await startHttpServer({ port: verdictPort }, async ({ path }) => {
-        if (path === "/ledgers.json") return [200, "application/json", "[]"];
+    const routes = createRoutes().get("*", async (c) => {
+        if (c.req.path === "/ledgers.json") return c.json([]);
         const { releases = [] } = await readStatus();
         const verdicts = releases.map(({ run }) => [run, { state: "passed" }]);
-        return [200, "application/json", JSON.stringify(Object.fromEntries(verdicts))];
+        return c.json(Object.fromEntries(verdicts) as object);
     });
+    validation = await startHttpServer({ port: verdictPort }, routes);
     const build = {
         ...{ name: BUILD, architecture: ARCHITECTURE, recipes: { source: "recipes" }, packages: ["Reco"], jobs: 1 },
         ...{ program: findAliBuild(), heartbeatSec: 1, follow: { source: "reco", hasSchedule: false } },

@@ -2,6 +2,7 @@
 import { type AddressInfo, createServer } from "node:net";
 import type { TaskList } from "../../../../clients/batch/types";
 import { startHttpServer } from "../../../../programs/service/httpServer";
+import { createRoutes } from "../../../../programs/service/routes";
 import { OUT_OF_MEMORY } from "../../../../programs/service/jobNotices";
 import type { Status } from "../../../../workloads/campaigns/program/api";
 import { campaignTest, installations, production, waitFor } from "../../../support/campaignBed";
@@ -139,11 +140,12 @@ for (const installation of installations)
     campaignTest(
         `every start is recorded, with the framework's reason for a lost worker, with ${installation}`,
         async (bed) => {
-            const framework = await startHttpServer({ port: await reservePort(), host: "127.0.0.1" }, () => [
-                200,
-                "application/json",
-                JSON.stringify([{ host: "a", timeMs: Date.now(), reason: "it was evicted for the app /web" }]),
-            ]);
+            const framework = await startHttpServer(
+                { port: await reservePort(), host: "127.0.0.1" },
+                createRoutes().get("*", (c) =>
+                    c.json([{ host: "a", timeMs: Date.now(), reason: "it was evicted for the app /web" }]),
+                ),
+            );
             const frameworkUrls = [`http://127.0.0.1:${(framework.unref().address() as AddressInfo).port}`];
             await bed.start(production(1, waitFor("go"), { retries: 0 }), { frameworkUrls });
             bed.addWorker("a");

@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { startHttpServer } from "../../../../programs/service/httpServer";
+import { createRoutes } from "../../../../programs/service/routes";
 import { runPlugIn } from "../../../../workloads/dds/program/plugin";
 import { findServerInfo } from "../../../../workloads/dds/program/userDefaults";
 import { Dds } from "../../../fakes/dds";
@@ -38,10 +39,11 @@ hostTest("python3")("finds a session in server.work_dir, and asks for one slot w
     writeInHome(".DDS/DDS.cfg", "[server]\nwork_dir=$HOME/elsewhere\n");
     const id = await dds.start();
     let submitted: unknown;
-    const server = await startHttpServer({ host: "127.0.0.1", port: 0 }, async (request) => {
-        submitted = JSON.parse(await request.readBody());
-        return [200, "application/json", '{"Id": 7}'];
+    const routes = createRoutes().post("/dds-submit", async (c) => {
+        submitted = await c.req.json();
+        return c.json({ Id: 7 });
     });
+    const server = await startHttpServer({ host: "127.0.0.1", port: 0 }, routes);
     try {
         const config = writeInHome("submit.cfg", `\n2\n\n\n\n\n127.0.0.1:${(server.address() as AddressInfo).port}`);
         const argsFile = writeInHome("args", "");

@@ -46,7 +46,6 @@ test.each([
     ["[::1]:4050", 200],
     ["rebound.example.org:4050", 403],
     ["127.0.0.1.example.org", 403],
-    ["localhost:4050@example.org", 403],
 ])("the Host header %p gets HTTP %i", async (host, code) => {
     const answer = await ask(await serve(), host);
     expect(answer.code).toBe(code);
@@ -54,6 +53,10 @@ test.each([
     expect(answer.policy).toMatch(
         /^default-src 'none'; style-src 'sha256-[^ ]+'; script-src 'sha256-[^ ]+'; connect-src 'self';/,
     );
+});
+
+test("a Host header that is no host is refused", async () => {
+    expect((await ask(await serve(), "localhost:4050@example.org")).code).toBe(400);
 });
 
 test("there is one page, and it cannot be written to", async () => {

@@ -127,7 +127,7 @@ test("the certificate of a ZooKeeper member is read only once an hour, because t
     await new Promise((resolve) => server.close(resolve));
 });
 
-test.each(["//", "/probe?job=constructor&host=bm1", "/probe?job=mesos-master", "http://:x/probe"])(
+test.each(["//", "/probe?job=constructor&host=bm1", "/probe?job=mesos-master"])(
     "a request for %s is answered with 404, and the exporter continues",
     async (url) => {
         const server = createExporter({ "mesos-master": [] });

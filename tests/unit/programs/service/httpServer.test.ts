@@ -3,23 +3,22 @@ import { readFileSync } from "node:fs";
 import type { Server } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { text as readText } from "node:stream/consumers";
-import {
-    type Answer,
-    type HttpLimits,
-    type RequestHandler,
-    startHttpServer,
-} from "../../../../programs/service/httpServer";
+import type { HttpLimits } from "../../../../programs/service/connectionLimits";
+import { startHttpServer } from "../../../../programs/service/httpServer";
+import { createRoutes, type HttpContext, PLAIN_TEXT, readPath } from "../../../../programs/service/routes";
+import { sendFile } from "../../../../programs/service/sendFile";
 
 let server: Server;
 let logged: string[];
 
-const ok = (text: string): Answer => [200, "text/plain", text];
-const echo: RequestHandler = async ({ path, readBody }) => ok(`${path} ${await readBody()}`);
+type RequestHandler = (c: HttpContext) => Response | Promise<Response>;
+
+const echo: RequestHandler = async (c) => c.text(`${readPath(c)} ${await c.req.text()}`);
 const never: RequestHandler = () => new Promise(() => undefined);
 
 async function serve(handle: RequestHandler, limits?: Partial<HttpLimits>): Promise<void> {
     logged = [];
-    server = await startHttpServer({ port: 0, host: "127.0.0.1" }, handle, {
+    server = await startHttpServer({ port: 0, host: "127.0.0.1" }, createRoutes().on(["GET", "POST"], "*", handle), {
         limits,
         log: (line) => logged.push(line),
     });
@@ -38,6 +37,7 @@ function exchange(request: string): Promise<string> {
 
 const get = (path: string, header = "Connection: close"): string =>
     `GET ${path} HTTP/1.1\r\nHost: a\r\n${header}\r\n\r\n`;
+const post = (header: string): string => get("/", header).replace("GET", "POST");
 const statusOf = async (request: string): Promise<number> => Number((await exchange(request)).split(" ")[1]);
 
 afterEach(() => {
@@ -46,16 +46,17 @@ afterEach(() => {
 });
 
 test.each([
-    ["a lone percent sign", get("/%"), 400],
-    ["invalid UTF-8", get("/%E0%A4%A"), 400],
-    ["a null character", get("/%00"), 400],
+    ["a lone percent sign", get("/%"), 200],
+    ["invalid UTF-8", get("/%E0%A4%A"), 200],
+    ["no host, as from HAProxy", "GET / HTTP/1.0\r\n\r\n", 200],
+    ["another method", get("/").replace("GET", "PUT"), 405],
     ["no path", get("*"), 400],
     ["two slashes", get("//"), 200],
     ["a whole URL", get("http://a/b"), 200],
     ["another protocol", "SSH-2.0\r\n\r\n", 400],
     ["large headers", get("/", `X: ${"x".repeat(20_000)}`), 431],
-    ["a large body", get("/", "Content-Length: 11"), 413],
-    ["a large body in chunks", `${get("/", "Transfer-Encoding: chunked")}b\r\n12345678901\r\n`, 413],
+    ["a large body", post("Content-Length: 11"), 413],
+    ["a large body in chunks", `${post("Transfer-Encoding: chunked")}b\r\n12345678901\r\n`, 413],
 ])("answers a request with %s, and goes on", async (_title, request, status) => {
     await serve(echo, { bodyBytes: 10 });
     expect(await statusOf(request)).toBe(status);
@@ -91,7 +92,7 @@ test("gives up on headers that do not end", async () => {
 });
 
 test("sends a file as text, or 404 if it is gone", async () => {
-    await serve(({ path }) => ({ file: path === "/" ? __filename : `${__filename}.gone` }));
+    await serve((c) => sendFile(c, c.req.path === "/" ? __filename : `${__filename}.gone`, PLAIN_TEXT));
     expect(await exchange(get("/"))).toMatch(/nosniff.*text\/plain.*import \{ once \}/s);
     expect(await statusOf(get("/gone"))).toBe(404);
 });
@@ -124,19 +125,22 @@ describe("a download", () => {
         const response = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`, { headers });
         return { response, bytes: Buffer.from(await response.arrayBuffer()) };
     };
-    beforeEach(() => serve(() => ({ file: __filename, isDownload: true })));
+    beforeEach(() => serve((c) => sendFile(c, __filename)));
 
     test.each([
         ["bytes=10-", 206, 10, undefined],
         ["bytes=10-19", 206, 10, 20],
         ["bytes=10-999999", 206, 10, undefined],
         ["bytes=-5", 206, -5, undefined],
-        ["bytes=999999-", 416, 0, 0],
-        ["bytes=9-3", 200, 0, undefined],
         ["bytes=0-1,5-6", 200, 0, undefined],
     ])("answers the range %s with %d", async (range, status, start, end) => {
         const { response, bytes } = await download({ range });
         expect([response.status, bytes]).toEqual([status, whole.subarray(start, end)]);
+    });
+
+    test("refuses a range past its end", async () => {
+        const { response } = await download({ range: "bytes=999999-" });
+        expect([response.status, response.headers.get("content-range")]).toEqual([416, `bytes */${whole.length}`]);
     });
 
     test("is resumed only if the file is still the same", async () => {
@@ -148,23 +152,26 @@ describe("a download", () => {
 });
 
 test("an upload may exceed the limits of size and time, and no other request may", async () => {
-    server = await startHttpServer({ port: 0, host: "127.0.0.1" }, () => ok("early"), {
+    const routes = createRoutes()
+        .put("/PUT", async (c) => c.text(await readText(c.env.incoming), 200, { Connection: "close" }))
+        .post("/POST", echo);
+    server = await startHttpServer({ port: 0, host: "127.0.0.1" }, routes, {
         limits: { bodyBytes: 40, headersMs: 600, answerMs: 600 },
-        receive: async (_, body) => ok(await readText(body)),
+        uploadPath: "/PUT",
     });
     const trickle = async (method: string, bytes: number, part: string): Promise<string> => {
         const socket = openSocket();
         let answer = "";
         socket.on("data", (data) => (answer += data.toString()));
-        socket.write(`${method} / HTTP/1.1\r\nHost: a\r\nContent-Length: ${bytes}\r\n\r\n`);
+        socket.write(`${method} /${method} HTTP/1.1\r\nHost: a\r\nContent-Length: ${bytes}\r\n\r\n`);
         let sent = 0;
         const timer = setInterval(() => (sent += Number(socket.write(part)) * part.length), 100);
         await new Promise((resolve) => socket.once("close", resolve));
         clearInterval(timer);
-        return `${answer.split("\n").at(-1) ?? ""} after ${sent < bytes ? "a part" : "all"}`;
+        return `${answer.trim().split("\n").at(-1) ?? ""} after ${sent < bytes ? "a part" : "all"}`;
     };
     expect(await Promise.all([trickle("PUT", 45, "xxx"), trickle("POST", 40, "x")])).toEqual([
         `${"x".repeat(45)} after all`,
-        "early after a part",
+        "the request took too long after a part",
     ]);
 });

@@ -2,15 +2,16 @@
 import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { startHttpServer } from "../../../../programs/service/httpServer";
-import { describeSender, readParameters } from "../../../../programs/service/parameters";
-import { say } from "../../../../programs/service/token";
+import { createRoutes, readParameters, say } from "../../../../programs/service/routes";
+import { describeSender } from "../../../../programs/service/token";
 
 let server: Server;
 beforeAll(async () => {
-    server = await startHttpServer({ port: 0, host: "127.0.0.1" }, async (request) => {
-        const read = await readParameters(request, ["task"]);
-        return "refusal" in read ? read.refusal : say(200, `${read.values.task} for ${describeSender(request)}`);
+    const routes = createRoutes().post("/cancel", async (c) => {
+        const { task } = await readParameters(c, ["task"]);
+        return say(200, `${task} for ${describeSender(c)}`);
     });
+    server = await startHttpServer({ port: 0, host: "127.0.0.1" }, routes);
 });
 afterAll(() => server.close().closeAllConnections());
 

@@ -11,7 +11,7 @@ import { startHttpServer } from "../../../../programs/service/httpServer";
 import { ClusterTracker } from "../../../../workloads/analysis/program/clusterTracker";
 import { explainExit, launchCommand } from "../../../../workloads/analysis/program/launch";
 import { formatReportMetrics } from "../../../../workloads/analysis/program/report";
-import { createHandler } from "../../../../workloads/analysis/program/server";
+import { analysisRoutes } from "../../../../workloads/analysis/program/server";
 import { softwareSchema } from "../../../../workloads/analysis/program/settings";
 import { hostTest } from "../../../support/hostTest";
 import { config, leaseOf, sizeOf } from "./samples";
@@ -27,7 +27,7 @@ beforeAll(async () => {
         servers.push(
             await startHttpServer(
                 { host: "127.0.0.1", port: 0 },
-                createHandler({ status, tokens, tracker: () => tracker }),
+                analysisRoutes({ status, tokens, tracker: () => tracker }),
             ),
         );
     const addresses = servers.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`);

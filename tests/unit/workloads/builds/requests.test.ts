@@ -3,13 +3,15 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RequestLog } from "../../../../programs/pages/requestLog";
-import type { HttpRequest } from "../../../../programs/service/httpServer";
-import { answerReleases } from "../../../../workloads/builds/program/chain/requests";
+import { createRoutes, type HttpEnv } from "../../../../programs/service/routes";
+import { releaseRoutes } from "../../../../workloads/builds/program/chain/requests";
 
 const dir = mkdtempSync(join(tmpdir(), "requests-"));
 const [tokenFile, logFile] = [join(dir, "token"), join(dir, "requests.json")];
 const TOKEN = { authorization: "Bearer the-token" };
 const ADA = { name: "ada@example.org", isOwner: true };
+
+type Sender = Partial<HttpEnv["Variables"]> & { readonly headers?: Record<string, string> };
 
 beforeEach(() => {
     writeFileSync(tokenFile, "the-token");
@@ -18,7 +20,7 @@ beforeEach(() => {
 afterAll(() => rmSync(dir, { recursive: true }));
 
 /** @returns the status, and the names in the decision and in the log that a restarted store reads */
-async function withdraw(query: string, sender: Partial<HttpRequest>): Promise<unknown[]> {
+async function withdraw(query: string, sender: Sender): Promise<unknown[]> {
     const names: string[] = [];
     const chain = {
         tokenFile,
@@ -26,16 +28,23 @@ async function withdraw(query: string, sender: Partial<HttpRequest>): Promise<un
         decisions: { decide: (_action: string, _run: object, { by }: { by: string }) => (names.push(by), [200, ""]) },
         requests: new RequestLog(logFile, () => undefined),
     };
-    const request: HttpRequest = {
-        ...{ method: "POST", path: "/releases/run-1/withdraw", query: new URLSearchParams(query), headers: {} },
-        ...{ clientAddress: "192.0.2.7", readBody: () => Promise.resolve(""), ...sender },
-    };
-    const [status] = await answerReleases(request, chain as never);
+    const routes = createRoutes()
+        .use((c, next) => {
+            c.set("clientAddress", "192.0.2.7");
+            c.set("hasLogins", sender.hasLogins);
+            c.set("person", sender.person);
+            return next();
+        })
+        .route("/releases", releaseRoutes(chain as never));
+    const { status } = await routes.request(`/releases/run-1/withdraw?${query}`, {
+        method: "POST",
+        headers: sender.headers,
+    });
     expect(new RequestLog(logFile, () => undefined).latest.map(({ by }) => by)).toEqual(names);
     return [status, ...names];
 }
 
-test.each<[string, Partial<HttpRequest>, unknown[]]>([
+test.each<[string, Sender, unknown[]]>([
     ["by=ann", { headers: TOKEN }, [200, "ann"]],
     ["", { headers: TOKEN }, [200, "192.0.2.7"]],
     [

@@ -16,7 +16,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { tarballPath } from "../../../../workloads/builds/program/publish";
 import type { Package, RunResult } from "../../../../workloads/builds/program/runs";
-import { answerPath, startPageServer } from "../../../../workloads/builds/program/serve";
+import { startPageServer } from "../../../../workloads/builds/program/serve";
 import { storeSchema } from "../../../../workloads/builds/program/settings";
 import { Store } from "../../../../workloads/builds/program/store";
 
@@ -252,19 +252,19 @@ test("the page server sends only logs", async () => {
     write(pathTo("secret"), "x");
     const store = openStore();
     await store.processRuns();
-    const page = answerPath("/", store) as readonly [number, string, string];
-    expect([page[0], page[2].includes("<b>zlib")]).toEqual([200, false]);
-    expect(answerPath("/results/r1/log/build.log", store)).toEqual({ file: pathTo("results/r1/log/build.log") });
-    for (const path of [
-        "/results/r1/../../secret",
-        "/results/r1/log/../../../secret",
-        "/results/r9/",
-        "/results/r1/result.json",
-    ])
-        expect([path, answerPath(path, store)]).toEqual([path, expect.arrayContaining([404])]);
-    expect((answerPath("/metrics", store) as readonly string[])[2]).toContain(
-        'builds_runs{build="daily.el9",state="failed"} 1',
-    );
+    const server = await startPageServer(0, store);
+    const get = (path: string) => fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`);
+    try {
+        const page = await get("/");
+        expect([page.status, (await page.text()).includes("<b>zlib")]).toEqual([200, false]);
+        const log = await get("/results/r1/log/build.log");
+        expect([log.status, log.headers.get("content-type")]).toEqual([200, "text/plain; charset=utf-8"]);
+        for (const path of ["r1/..%2F..%2Fsecret", "r1/log/..%2F..%2F..%2Fsecret", "r9/", "r1/result.json"])
+            expect([path, (await get(`/results/${path}`)).status]).toEqual([path, 404]);
+        expect(await (await get("/metrics")).text()).toContain('builds_runs{build="daily.el9",state="failed"} 1');
+    } finally {
+        server.close();
+    }
 });
 
 test("every result opens by its link, and an invalid path is refused", async () => {
@@ -277,7 +277,7 @@ test("every result opens by its link, and an invalid path is refused", async () 
     const page = `http://127.0.0.1:${(server.address() as AddressInfo).port}/results/r1/`;
     const read = async (link: string): Promise<string> => (await fetch(new URL(link, page))).text();
     try {
-        expect(await read("%E0%A4%A")).toBe("the path cannot be decoded\n");
+        expect(await read("%E0%A4%A")).toBe("not found\n");
         const hrefs = Array.from((await read("")).matchAll(/href="(.*?)"/g), (match) => match[1] ?? "");
         expect(await Promise.all(hrefs.map(read))).toEqual(expect.arrayContaining(names));
     } finally {

@@ -3,7 +3,6 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
-import type { HttpRequest } from "../../../../programs/service/httpServer";
 import { Crashes } from "../../../../workloads/campaigns/program/crashes";
 import { Transfers } from "../../../../workloads/campaigns/program/transfers";
 import { until } from "../../../support/until";
@@ -14,8 +13,13 @@ let transfers: Transfers;
 const inbox = (...names: string[]): string => join(run, "_incoming", ATTEMPT, ...names);
 
 async function put(name: string, bytes: number, body: Readable, attempt = ATTEMPT): Promise<number> {
-    const request = { path: `/transfers/${attempt}/${name}`, headers: { "content-length": String(bytes) } };
-    return (await transfers.receive(request as unknown as HttpRequest, body))[0];
+    const request = { method: "PUT", headers: { "content-length": String(bytes) } };
+    const routes = transfers
+        .createRoutes()
+        .onError((error) => ("getResponse" in error ? error.getResponse() : Promise.reject(error)));
+    const path = `/transfers/${attempt}/${encodeURIComponent(name)}`;
+    const env: object = { incoming: body };
+    return (await routes.request(path, request, env)).status;
 }
 
 beforeEach(() => {

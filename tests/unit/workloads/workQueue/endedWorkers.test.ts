@@ -4,7 +4,7 @@ import { fetchEndedWorkers } from "../../../../clients/endedWorkers";
 import type { TaskStatus } from "../../../../clients/scheduler";
 import { startHttpServer } from "../../../../programs/service/httpServer";
 import type { Waiting } from "../../../../programs/sharing/waiting";
-import { answerEnded } from "../../../../workloads/workQueue/program/main";
+import { workQueueRoutes } from "../../../../workloads/workQueue/program/main";
 import { createWorkerId } from "../../../../workloads/workQueue/program/workers";
 import { WorkerTracker } from "../../../../workloads/workQueue/program/workerTracker";
 import { Site, work } from "../../programs/sharing/samples";
@@ -83,8 +83,9 @@ test("the client finds the leader among the members, and returns nothing without
     update({ state: "TASK_LOST" });
     const servers = await Promise.all(
         [undefined, { tracker }].map((framework) =>
-            startHttpServer({ port: 0, host: "127.0.0.1" }, ({ query }) =>
-                answerEnded(framework, query.get("project")),
+            startHttpServer(
+                { port: 0, host: "127.0.0.1" },
+                workQueueRoutes(jest.fn(), () => framework),
             ),
         ),
     );

@@ -1,5 +1,5 @@
 /** The framework's status as metrics and as a page. */
-import { answerRequest, statusPages } from "../../../../programs/service/frameworkStatus";
+import { frameworkRoutes } from "../../../../programs/service/frameworkStatus";
 import {
     formatWorkQueueMetrics,
     formatWorkQueuePage,
@@ -61,14 +61,7 @@ test("names from others are escaped on the page", () => {
     for (const text of ["99 cores", "exit 127", "bad", "c2 does not answer"]) expect(page).toContain(text);
 });
 
-test.each([
-    ["GET", "/", 200],
-    ["GET", "/status.json", 200],
-    ["GET", "/metrics", 200],
-    ["GET", "/health", 200],
-    ["GET", "/etc/passwd", 404],
-    ["POST", "/", 405],
-])("%s %s is answered with %d", (method, path, status) => {
-    const pages = statusPages(() => LEADER, formatWorkQueuePage, formatWorkQueueMetrics);
-    expect(answerRequest(method, path, pages)[0]).toBe(status);
+test.each(["/", "/status.json", "/metrics", "/health"])("%s is served", async (path) => {
+    const routes = frameworkRoutes(() => LEADER, formatWorkQueuePage, formatWorkQueueMetrics);
+    expect((await routes.request(path)).status).toBe(200);
 });

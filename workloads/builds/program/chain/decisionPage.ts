@@ -3,10 +3,6 @@ import { type PublishedRun, RELEASE_ACTIONS, type ReleaseAction } from "../../..
 import { html } from "../../../../common/html";
 import { renderStanding } from "../../../../programs/pages/releases";
 import { formatPage, linkTo } from "../../../../programs/service/html";
-import type { Answer } from "../../../../programs/service/httpServer";
-import { NOT_FOUND } from "../httpStore";
-
-const HTML = "text/html; charset=utf-8";
 
 const EFFECTS: Readonly<Record<ReleaseAction, string>> = {
     accept: "releases it despite a negative verdict.",
@@ -15,8 +11,7 @@ const EFFECTS: Readonly<Record<ReleaseAction, string>> = {
     retry: "validates it again.",
 };
 
-export function answerDecisionForm(published: PublishedRun | undefined): Answer {
-    if (published === undefined) return NOT_FOUND;
+export function formatDecisionForm(published: PublishedRun): string {
     const { run, version } = published;
     const buttons = RELEASE_ACTIONS.map(
         (action) => html`<p><button formaction="${action}">${action}</button> ${EFFECTS[action]}</p>`,
@@ -27,11 +22,11 @@ export function answerDecisionForm(published: PublishedRun | undefined): Answer 
 <form method="post"><button disabled hidden></button>
 <p><label>Reason <input name="reason" size="60"></label></p>${buttons}</form>
 <p class="soft">Only release managers can decide. If the browser asks for a password, enter their token.</p>`;
-    return [200, HTML, formatPage(`Decide on ${version}`, body)];
+    return formatPage(`Decide on ${version}`, body);
 }
 
-export function formatOutcomePage(status: number, text: string): Answer {
+export function formatOutcomePage(text: string): string {
     const [headline = "", ...rest] = text.split("\n");
     const body = html`<h1>${headline}</h1>${rest.map((line) => html`<p>${line}</p>`)}<p><a href="/">All builds</a></p>`;
-    return [status, HTML, formatPage(headline, body)];
+    return formatPage(headline, body);
 }

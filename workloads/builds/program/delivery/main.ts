@@ -5,7 +5,7 @@ import { startPage } from "../../../../programs/pages/server";
 import { exitWith, logLine, messageOf } from "../../../../programs/service/process";
 import { parseConfig } from "../../../../programs/service/settings";
 import { Delivery } from "./delivery";
-import { answerDelivery } from "./serve";
+import { deliveryRoutes } from "./serve";
 import { type DeliveryConfig, deliverySchema } from "./settings";
 
 function readConfig(file: string): DeliveryConfig {
@@ -30,8 +30,8 @@ export async function runDelivery(args: readonly string[] = process.argv.slice(3
     process.on("SIGTERM", () => stop.abort()).on("SIGINT", () => stop.abort());
     const delivery = new Delivery({ config, signal, log: logLine });
     // Also with --once: the port keeps a second process out of the folder and the transaction.
-    await startPage({ port: config.statusPort }, (request) => answerDelivery(request, config.dir, delivery)).catch(
-        (error: unknown) => exitWith(1, `${messageOf(error)}; is this delivery already running?`),
+    await startPage({ port: config.statusPort }, deliveryRoutes(config.dir, delivery)).catch((error: unknown) =>
+        exitWith(1, `${messageOf(error)}; is this delivery already running?`),
     );
     do {
         await delivery.deliverAll();

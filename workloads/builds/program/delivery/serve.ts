@@ -4,9 +4,10 @@ import { join } from "node:path";
 import { html } from "../../../../common/html";
 import { renderState } from "../../../../programs/pages/releases";
 import { formatPage, formatSection, formatTable, formatTroubles, linkTo } from "../../../../programs/service/html";
-import type { Answer, FileAnswer, HttpRequest } from "../../../../programs/service/httpServer";
 import { createMetric, formatMetrics } from "../../../../programs/service/prometheus";
-import { answerStatus } from "../../../../programs/service/statusServer";
+import { createRoutes, type HttpContext, readPath, readQuery, type Routes } from "../../../../programs/service/routes";
+import { sendFile } from "../../../../programs/service/sendFile";
+import { statusRoutes } from "../../../../programs/service/statusServer";
 import { type Delivery, type DeliveryStatus, STATES } from "./delivery";
 
 const REFRESH_SEC = 10;
@@ -48,28 +49,28 @@ function formatDeliveryMetrics({ items, troubles }: DeliveryStatus): string {
     ]);
 }
 
-function answerFile(path: string, dir: string): Answer | FileAnswer {
+function answerFile(c: HttpContext, dir: string, path: string): Response | Promise<Response> {
     const file = join(dir, path);
-    if (path.split("/").includes("..") || !existsSync(file)) return [404, "text/plain", "not found\n"];
-    if (statSync(file).isFile()) return { file, isDownload: true };
+    if (path.split("/").includes("..") || !existsSync(file)) return c.notFound();
+    if (statSync(file).isFile()) return sendFile(c, file);
     const rows = readdirSync(file).map((name) => [linkTo(join(path, name), name)]);
-    return [200, "text/html; charset=utf-8", formatPage(path, html`<h1>${path}</h1>\n${formatTable(["name"], rows)}`)];
+    return c.html(formatPage(path, html`<h1>${path}</h1>\n${formatTable(["name"], rows)}`));
 }
 
-export function answerDelivery(
-    { path, query }: Pick<HttpRequest, "path" | "query">,
-    dir: string,
-    delivery: Delivery,
-): Answer | FileAnswer {
+export function deliveryRoutes(dir: string, delivery: Delivery): Routes {
     const status = (): DeliveryStatus => delivery.status();
-    if (path.startsWith("/files/")) return answerFile(path, dir);
-    if (path === "/ledgers.json") return delivery.copies.answer(query);
-    if (path === "/releases.json") return delivery.copies.sign("releases", delivery.listReleases(), query);
-    if (path === "/status.json" && query.has("challenge")) return delivery.copies.sign("status", status(), query);
-    return answerStatus(path, {
+    const pages = statusRoutes({
         page: () => formatDeliveryPage(status()),
         status,
         metrics: () => formatDeliveryMetrics(status()),
         health: () => "running",
     });
+    return createRoutes()
+        .get("/files/*", (c) => answerFile(c, dir, readPath(c)))
+        .get("/ledgers.json", (c) => delivery.copies.answer(readQuery(c)))
+        .get("/releases.json", (c) => delivery.copies.sign("releases", delivery.listReleases(), readQuery(c)))
+        .get("/status.json", (c, next) =>
+            readQuery(c).has("challenge") ? delivery.copies.sign("status", status(), readQuery(c)) : next(),
+        )
+        .route("/", pages);
 }

@@ -7,9 +7,10 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import type { Standing } from "../../../../../clients/releases/types";
 import { startHttpServer } from "../../../../../programs/service/httpServer";
+import { createRoutes } from "../../../../../programs/service/routes";
 import { Delivery } from "../../../../../workloads/builds/program/delivery/delivery";
 import { listNames, putText, readLinkTarget } from "../../../../../workloads/builds/program/delivery/files";
-import { answerDelivery } from "../../../../../workloads/builds/program/delivery/serve";
+import { deliveryRoutes } from "../../../../../workloads/builds/program/delivery/serve";
 import { deliverySchema, type DeliveryText } from "../../../../../workloads/builds/program/delivery/settings";
 import { runTool, Workspace } from "../../../../../workloads/builds/program/delivery/workspace";
 import { answerStorePath } from "../../../../../workloads/builds/program/httpStore";
@@ -37,8 +38,7 @@ const listReleased = (build: string): object[] =>
 
 beforeAll(async () => {
     await buildPackages(top);
-    server = await startHttpServer({ port: 0, host: "127.0.0.1" }, (request) => {
-        const { path } = request;
+    const routes = createRoutes().get("/releases/:file{[^/]+\\.json}", (c) => {
         const runs = standings.map((standing, index) => ({
             build: "daily.el9",
             run: runName(index + 1),
@@ -46,15 +46,13 @@ beforeAll(async () => {
             wasHeld: true,
             isNeeded: standing === "held",
         }));
-        const build = /^\/releases\/([^/]+)\.json$/.exec(path)?.[1];
-        if (build !== undefined) {
-            const listed = build === "daily.el9" && runs.length > 0 ? runs : listReleased(build);
-            return [200, "application/json", JSON.stringify(listed.reverse())];
-        }
-        return path.startsWith("/store/")
-            ? answerStorePath(store, path.slice("/store".length))
-            : answerDelivery(request, out, delivery);
+        const build = c.req.param("file").slice(0, -".json".length);
+        return c.json((build === "daily.el9" && runs.length > 0 ? runs : listReleased(build)).reverse());
     });
+    routes.get("/store/*", (c) => answerStorePath(c, store));
+    // Each test has a delivery of its own.
+    routes.get("*", (c) => deliveryRoutes(out, delivery).fetch(c.req.raw, c.env));
+    server = await startHttpServer({ port: 0, host: "127.0.0.1" }, routes);
     url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }, 300_000);
 beforeEach(async () => {
@@ -127,7 +125,7 @@ describe("tarballs", () => {
         expect(await deliver({ tarballs: true, freeMiB: 2 ** 40 })).toContain("MiB of free space");
         publishRelease(store, runName(1), "1", (text) => text.replace('"Lib_A"', '"../Lib_A"'));
         expect(await deliver({ tarballs: true })).toContain("packages[1].name");
-        expect(answerDelivery({ path: "/files/../..", query: new URLSearchParams() }, out, delivery)).toContain(404);
+        expect((await fetch(`${url}/files/..%2F..`)).status).toBe(404);
     });
 });
 

@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { formatListings } from "../../../../../cli/build/listRuns";
 import type { JsonObject } from "../../../../../common/json";
 import { startHttpServer } from "../../../../../programs/service/httpServer";
+import { createRoutes } from "../../../../../programs/service/routes";
 import { buildReaders } from "../../../../../workloads/builds/readers";
 import { shell } from "../delivery/store";
 import { BUILD, Chain, PARTS, write } from "./chain";
@@ -165,11 +166,10 @@ chainTest("what answers at the port of a validation or of the store is not belie
     ] as const;
     for (const [part, answer] of answers) {
         await chain.stop(part);
-        const other = await startHttpServer({ port: chain.ports[part] }, ({ path }) => [
-            200,
-            "application/json",
-            answer(path),
-        ]);
+        const other = await startHttpServer(
+            { port: chain.ports[part] },
+            createRoutes().get("*", (c) => c.text(answer(c.req.path))),
+        );
         await chain.calm();
         const page = await (await fetch(`${chain.urlOf(part === "store" ? "web" : "store")}status.json`)).text();
         await new Promise((done) => other.close(done).closeAllConnections());

@@ -9,14 +9,14 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { startHttpServer } from "../../../../../programs/service/httpServer";
 import { Delivery } from "../../../../../workloads/builds/program/delivery/delivery";
-import { answerDelivery } from "../../../../../workloads/builds/program/delivery/serve";
+import { deliveryRoutes } from "../../../../../workloads/builds/program/delivery/serve";
 import { deliverySchema } from "../../../../../workloads/builds/program/delivery/settings";
 import { startPageServer } from "../../../../../workloads/builds/program/serve";
 import { storeSchema, type StoreText } from "../../../../../workloads/builds/program/settings";
 import { Store, type StoreStatus } from "../../../../../workloads/builds/program/store";
 import type { Progress } from "../../../../../workloads/campaigns/program/manager";
 import { CampaignRun } from "../../../../../workloads/campaigns/program/run";
-import { answerRequest } from "../../../../../workloads/campaigns/program/server";
+import { startCampaignServer } from "../../../../../workloads/campaigns/program/server";
 import { campaignSchema } from "../../../../../workloads/campaigns/program/settings";
 import { reservePort } from "../../../../support/ports";
 import { shell } from "../delivery/store";
@@ -144,7 +144,7 @@ export class Chain {
         const log = (line: string): void => void this.log.push(`${part}: ${line}`);
         const delivery = new Delivery({ config, signal: new AbortController().signal, log, now: () => this.nowMs });
         this.deliveries.set(part, delivery);
-        return startHttpServer({ port: this.ports[part] }, (request) => answerDelivery(request, config.dir, delivery));
+        return startHttpServer({ port: this.ports[part] }, deliveryRoutes(config.dir, delivery));
     }
 
     private startCampaign(part: "physics" | "pilot"): Promise<Server> {
@@ -172,7 +172,7 @@ export class Chain {
         });
         const run = new CampaignRun({ readCampaign: () => campaign, version: "test", log: () => undefined });
         this.campaigns.set(part, run);
-        return startHttpServer({ port: this.ports[part] }, (request) => answerRequest(run, undefined, request));
+        return startCampaignServer(this.ports[part], run, () => undefined);
     }
 
     public async start(...parts: readonly Part[]): Promise<void> {
