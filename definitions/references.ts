@@ -1,6 +1,6 @@
 /** Finds `${config:NAME}` and its like in a text, and how each value must be escaped to arrive unchanged. */
 import { applyEscapes, type Escape } from "../common/formats/escapes";
-import { ShellScanner } from "../common/formats/shellScanner";
+import { findSyntaxFault, locateInShell } from "../common/formats/shellSyntax";
 import type { Json } from "../common/json";
 
 export interface Reference {
@@ -16,6 +16,8 @@ export interface Reference {
     readonly isAfterBackslash?: boolean;
     /** The line that would end the here-document around it. */
     readonly endLine?: string;
+    /** Why the command around it cannot be read, so that its quoting is unknown. */
+    readonly syntaxFault?: string;
 }
 
 export const referenceFormats: readonly string[] = ["raw", "escaped", "url", "json"];
@@ -77,7 +79,8 @@ export function findReferences(text: string, isCommand: boolean): Reference[] {
     const outline = text.replace(REFERENCE, (reference) => "1".repeat(reference.length));
     if (outline === text) return [];
     const jsonStrings = markJsonStrings(outline);
-    const shell = isCommand ? new ShellScanner(outline) : undefined;
+    const syntaxFault = isCommand ? findSyntaxFault(outline) : undefined;
+    const placeAt = isCommand ? locateInShell(outline) : undefined;
     const innerEscapes = (format: string | undefined, offset: number): Escape[] => {
         const url: Escape[] = format === "url" ? ["url"] : urlEscapes(outline, offset);
         return format === "json" || jsonStrings[offset] === '"' ? [...url, "json"] : url;
@@ -87,7 +90,8 @@ export function findReferences(text: string, isCommand: boolean): Reference[] {
         const reference = { text: written, kind: kind as Reference["kind"], name, hasFormat, escapes: [] };
         if (format === "raw") return reference;
         if (hasFormat && !referenceFormats.includes(format)) return { ...reference, unknownFormat: format };
-        const place = written === text.trim() ? undefined : shell?.placeAt(index);
+        if (syntaxFault !== undefined) return { ...reference, syntaxFault };
+        const place = written === text.trim() ? undefined : placeAt?.(index);
         const escapes = [...innerEscapes(format, index), ...(place?.escapes ?? [])];
         return { ...reference, escapes, isAfterBackslash: place?.isAfterBackslash, endLine: place?.endLine };
     });

@@ -40,7 +40,7 @@ interface ValueContext {
 }
 
 const REFERENCE_SYNTAX =
-    "write ${config:NAME} or ${secret:NAME}, with only letters, digits and _ . - in NAME; ${number:NAME} and ${boolean:NAME} must be the whole value";
+    "write ${config:NAME} or ${secret:NAME}, with only letters, digits and _ . - in NAME; ${number:NAME} and ${boolean:NAME} must be the whole value. If the app expands this text itself, put it into a value of the stack, and refer to that";
 
 /** Whether a shell takes a text for arguments and nothing else: no operator, comment, substituted command or open quotation. */
 const isArguments = (text: string): boolean => /^(?:[^'"`\\;&|<>()#\r\n{}]|\{\w+\}|'[^']*'|"[^"`\\({]*")*$/.test(text);
@@ -82,7 +82,7 @@ export class ValueFiller {
     private fillObject(object: JsonObject, place: ValueContext): JsonObject {
         return Object.fromEntries(
             Object.entries(object).map(([field, item]) => {
-                this.warnOfUnfilled(
+                this.refuseUnfilled(
                     field,
                     `${place.source}/${field}`,
                     "references work only in values: write the name out",
@@ -111,16 +111,15 @@ export class ValueFiller {
         return number === undefined ? this.fillText(value, place) : this.readNumber(number, source);
     }
 
-    /** Only a warning: the app may expand such a text itself. */
-    private warnOfUnfilled(text: string, source: string, fix: string): void {
+    private refuseUnfilled(text: string, source: string, fix: string): void {
         const reference = LIKELY_REFERENCE.exec(text)?.[0];
         if (reference !== undefined)
-            this.findings.warn("FILE_VALUE_UNFILLED", source, `${reference} is not filled in`, { fix });
+            this.findings.refuse("FILE_VALUE_UNFILLED", source, `${reference} would not be filled in`, { fix });
     }
 
     private fillText(text: string, { source, isCommand }: ValueContext): string {
         const pieces = splitAtReferences(text);
-        for (const piece of pieces) this.warnOfUnfilled(piece, source, REFERENCE_SYNTAX);
+        for (const piece of pieces) this.refuseUnfilled(piece, source, REFERENCE_SYNTAX);
         const filled = findReferences(text, isCommand).map(
             (reference, index) => (pieces[index] ?? "") + this.resolve(reference, source),
         );
@@ -136,7 +135,7 @@ export class ValueFiller {
     }
 
     private resolve(reference: Reference, source: string): string {
-        const { text, kind, name, escapes, unknownFormat, endLine } = reference;
+        const { text, kind, name, escapes, unknownFormat, endLine, syntaxFault } = reference;
         if (kind === "number") {
             this.findings.refuse("FILE_NUMBER_IN_TEXT", source, `${text} must be the whole value: it is a number`);
             return text;
@@ -146,6 +145,15 @@ export class ValueFiller {
                 value: unknownFormat,
                 allowed: referenceFormats.join(", "),
             });
+        if (syntaxFault !== undefined)
+            this.findings.refuse(
+                "FILE_VALUE_SHELL",
+                source,
+                `a shell cannot read the command around ${text}: ${syntaxFault}`,
+                {
+                    fix: "correct its syntax",
+                },
+            );
         if (kind === "secret") {
             if (!this.values.hasSecret(name)) return this.refuseMissing("secret", name, source);
             return escapePrefix(reference) + this.values.secretMark(name, escapes);
@@ -167,9 +175,9 @@ export class ValueFiller {
         const value = this.values.config(name);
         const written = this.values.numberText?.(name);
         if (value !== undefined && written !== undefined && written !== value)
-            this.findings.warn("FILE_VALUE_NUMBER", source, `the stack's value "${name}" is read as ${value}`, {
+            this.findings.refuse("FILE_VALUE_NUMBER", source, `the stack's value "${name}" would become ${value}`, {
                 value: written,
-                fix: `in the stack file, write ${value} to keep this, or "${written}" in quotation marks`,
+                fix: `in the stack file, write "${written}" in quotation marks, or ${value} if you mean that`,
             });
         return value ?? this.refuseMissing("value", name, source);
     }

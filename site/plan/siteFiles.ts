@@ -1,4 +1,5 @@
 /** Files of the site's repository that `up` copies to hosts. */
+import { isUtf8 } from "node:buffer";
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Issue, type IssueDetails, makeIssue } from "../../common/issue";
@@ -23,11 +24,8 @@ const MAX_LIST_FAULTS = 5;
 
 const ON_HOST = "put the file on the host, and give its absolute path";
 
-const describeFile = ({ file, path }: SiteFile, message: string, details: IssueDetails): Issue =>
-    makeIssue("SITE_FILE", path, message, { value: file, ...details });
-
-const refuse = (need: SiteFile, message: string, details: IssueDetails): Issue[] => [
-    describeFile(need, message, details),
+const refuse = ({ file, path }: SiteFile, message: string, details: IssueDetails): Issue[] => [
+    makeIssue("SITE_FILE", path, message, { value: file, ...details }),
 ];
 
 const hasMarks = (text: string): boolean => secretsIn(text).length + valuesIn(text).length > 0;
@@ -44,34 +42,23 @@ const isShellScript = (file: string, data: Buffer): boolean =>
 /** Line ends mean nothing in these languages. */
 const isSourceCode = (file: string): boolean => /\.(?:py|pl|rb|jl|r|[ch](?:c|h|pp|xx)?)$/i.test(file);
 
-/** For what is neither UTF-8 nor UTF-16. A script with NUL bytes has an archive at its end. */
-function planBytes(need: SiteFile, data: Buffer, warnings: Issue[]): ManagedFile {
-    const mode = chooseMode(data.toString("latin1", 0, 4));
-    if (data.includes(0) || !data.includes("\r\n") || isSourceCode(need.file)) return managedFile(packFile(data), mode);
-    if (isShellScript(need.file, data))
-        return managedFile(packFile(Buffer.from(data.toString("latin1").replaceAll("\r\n", "\n"), "latin1")), mode);
-    warnings.push(
-        describeFile(need, "the file is not UTF-8, so it keeps its Windows line ends", {
-            fix: "if it is a script, or its reader needs Unix line ends, save it as UTF-8",
-        }),
-    );
-    return managedFile(packFile(data), mode);
+/** Hosts get the same script from every checkout. One with NUL bytes has an archive at its end. Data keep their bytes. */
+function convertScript(file: string, data: Buffer): Buffer {
+    if (!isShellScript(file, data) && !isSourceCode(file)) return data;
+    const decoded = decodeText(data);
+    if (typeof decoded === "string") return Buffer.from(normalizeText(decoded));
+    if (data.includes(0) || isSourceCode(file)) return data;
+    return Buffer.from(data.toString("latin1").replaceAll("\r\n", "\n"), "latin1");
 }
 
-function planCopy(need: SiteFile, data: Buffer, warnings: Issue[]): ManagedFile | Issue[] {
-    const decoded = decodeText(data);
-    if (typeof decoded !== "string") return planBytes(need, data, warnings);
-    if (hasMarks(decoded))
+function planCopy(need: SiteFile, data: Buffer): ManagedFile | Issue[] {
+    const bytes = convertScript(need.file, data);
+    const text = bytes.toString();
+    const isPlain =
+        isUtf8(bytes) && !bytes.includes(0) && text === normalizeText(text) && parseMark(text) === undefined;
+    if (isPlain && hasMarks(text))
         return refuse(need, "the file contains @@secret:…@@ or @@value:…@@, which would be replaced", { fix: ON_HOST });
-    // Hosts get the same bytes from every checkout.
-    const text = normalizeText(decoded);
-    if (!data.equals(Buffer.from(text)) && !isShellScript(need.file, data) && !isSourceCode(need.file))
-        warnings.push(
-            describeFile(need, "hosts get other bytes: UTF-8 with Unix line ends, and without a byte order mark", {
-                fix: `save it in that form; if its bytes matter, as in a reference for cmp or diff, compress it with gzip, or ${ON_HOST}`,
-            }),
-        );
-    return managedFile(parseMark(text) === undefined ? text : packFile(Buffer.from(text)), chooseMode(text));
+    return managedFile(isPlain ? text : packFile(bytes), chooseMode(text));
 }
 
 /** Hosts get only the entries, so a new comment changes nothing there. */
@@ -94,7 +81,7 @@ function planList({ file, path }: SiteFile, data: Buffer, parse: ListParser): Ma
 }
 
 /** @returns the file as hosts get it, or its faults */
-export function readSiteFile(root: string, need: SiteFile, warnings: Issue[]): ManagedFile | Issue[] {
+export function readSiteFile(root: string, need: SiteFile): ManagedFile | Issue[] {
     const { file, parseList } = need;
     const stats = statSync(resolve(root, file), { throwIfNoEntry: false });
     if (stats?.isFile() !== true)
@@ -105,21 +92,17 @@ export function readSiteFile(root: string, need: SiteFile, warnings: Issue[]): M
     if (stats.size > maxKiB * 1024)
         return refuse(need, "the file is too large", { allowed: `${maxKiB} KiB`, fix: ON_HOST });
     const data = readFileSync(resolve(root, file));
-    return parseList === undefined ? planCopy(need, data, warnings) : planList(need, data, parseList);
+    return parseList === undefined ? planCopy(need, data) : planList(need, data, parseList);
 }
 
 /** @param root the folder to which their paths refer */
-export function readSiteFiles(
-    site: SiteConfig,
-    root: string,
-): { files: SiteFiles; issues: Issue[]; warnings: Issue[] } {
+export function readSiteFiles(site: SiteConfig, root: string): { files: SiteFiles; issues: Issue[] } {
     const files = new Map<string, ManagedFile>();
     const issues: Issue[] = [];
-    const warnings: Issue[] = [];
     for (const need of listNeeds(site, "siteFiles")) {
-        const result = readSiteFile(root, need, warnings);
+        const result = readSiteFile(root, need);
         if (Array.isArray(result)) issues.push(...result);
         else files.set(need.path, result);
     }
-    return { files, issues, warnings };
+    return { files, issues };
 }

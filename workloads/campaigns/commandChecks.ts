@@ -1,11 +1,14 @@
-/** Warnings about commands that run, but probably without a value that they were meant to get. */
+/** Finds commands that cannot run, or that would run without a value that they were meant to get. */
+import { findSyntaxFault } from "../../common/formats/shellSyntax";
 import { editDistance } from "../../common/nearest";
 import type { Report } from "../../site/checks/report";
+import { parseScript, wordsOf } from "./program/pipelines";
 import { listQuotedVariables, PLACEHOLDERS, RELEASE_PLACEHOLDERS } from "./program/placeholders";
-import { parseScript } from "./program/shellSyntax";
 import type { Stage } from "./program/stages";
 
 const ALL_PLACEHOLDERS = [...Object.values(PLACEHOLDERS).flat(), ...RELEASE_PLACEHOLDERS];
+
+const AS_TEXT = "If you mean this text, move it into a script among the `files`";
 
 const sortLetters = (word: string): string => word.split("").sort().join("");
 
@@ -19,40 +22,54 @@ const resembles = (word: string, placeholder: string): boolean =>
 
 /** Unquoted lists in braces that look like data, as in `{"a":1,"b":2}` or `--range={1,5}`. Dash leaves them as they are, and bash does not. */
 function listSplitWords(command: string): string[] {
-    const words =
-        parseScript(command)?.pipelines.flatMap(({ commands }) => commands.flatMap((simple) => simple.words)) ?? [];
+    const words = parseScript(command).pipelines.flatMap(({ commands }) => commands.flatMap(wordsOf));
     const notSplit = /\\.|'[^']*'|"(?:\\.|[^"\\])*"|\$\{[^}]*\}|\$\(.*\)|\{\w+\}/gs;
     return words.flatMap(({ text }) => (/=\{.*,.*\}|\{.*:.*,.*\}/.test(text.replace(notSplit, "x")) ? text : []));
 }
 
+/** Whether the command fills in this text itself, as in `sed 's/{SEED}/{seed}/'`, or defines such a variable, as for Python's `f"{out}"`. */
+function isDeliberate(command: string, word: string): boolean {
+    const replaced = String.raw`\bs(\W)[\\$]*\{${word}\}\1`;
+    const defined = String.raw`(?:^|[\s;'"])${word} ?=(?! ?"?\$?\{${word}\})|\b(?:for|as|export)(?: \w+)* ${word}\b`;
+    return new RegExp(`${replaced}|${defined}`).test(command);
+}
+
+/** Whether another shell gets the variable, as in `seed={seed} sh -c 'sim ${seed}'`. */
+const isPassedOn = (command: string, name: string): boolean =>
+    new RegExp(String.raw`\beval\b|(?:^|[\s;])${name}="?\{${name}\}`).test(command);
+
 /** @param path of the command in the stack file */
 export function checkCommand(path: string, { kind, command }: Stage, hasRelease: boolean, report: Report): void {
+    const refuse = (code: string, message: string, fix: string): void =>
+        report.addError(code, path, message, { value: command, fix });
+    const fault = findSyntaxFault(command);
+    if (fault !== undefined)
+        return refuse("CAMPAIGN_SYNTAX", `bash cannot read the command: ${fault}`, "correct its syntax");
     const known = [...PLACEHOLDERS[kind], ...(hasRelease ? RELEASE_PLACEHOLDERS : [])];
     for (const written of new Set(command.match(/(?<!\$)\{ *[\w-]+ *\}/g))) {
         const word = written.slice(1, -1);
+        if (isDeliberate(command, word)) continue;
         if (!hasRelease && RELEASE_PLACEHOLDERS.includes(word))
-            report.addWarning(
+            refuse(
                 "CAMPAIGN_PLACEHOLDER",
-                path,
-                `the campaign names no release, so tasks get ${written} as written`,
-                {
-                    value: command,
-                    fix: "set its `release`",
-                },
+                `the campaign names no release, so tasks would get ${written} as written`,
+                "set its `release`",
             );
         const meant = known.find((name) => resembles(word.trim().toLowerCase(), name));
-        if (meant === undefined || ALL_PLACEHOLDERS.includes(word)) continue;
-        report.addWarning("CAMPAIGN_PLACEHOLDER", path, `${written} is not a placeholder, so tasks get it as written`, {
-            value: command,
-            fix: `did you mean {${meant}}?`,
-        });
+        if (meant !== undefined && !ALL_PLACEHOLDERS.includes(word))
+            refuse(
+                "CAMPAIGN_PLACEHOLDER",
+                `${written} is not a placeholder, so tasks would get it as written`,
+                `did you mean {${meant}}? ${AS_TEXT}`,
+            );
     }
     for (const name of new Set(listQuotedVariables(command)))
-        if (PLACEHOLDERS[kind].includes(name))
-            report.addWarning("CAMPAIGN_QUOTED", path, `the shell does not expand \${${name}} in this position`, {
-                value: command,
-                fix: `write {${name}}, which works inside any quotes`,
-            });
+        if (PLACEHOLDERS[kind].includes(name) && !isDeliberate(command, name) && !isPassedOn(command, name))
+            refuse(
+                "CAMPAIGN_QUOTED",
+                `the shell does not expand \${${name}} in this position`,
+                `write {${name}}, which works inside any quotes. ${AS_TEXT}`,
+            );
     for (const word of listSplitWords(command))
         report.addWarning("CAMPAIGN_BRACES", path, `bash makes several words of ${word}`, {
             value: command,

@@ -95,13 +95,13 @@ test("reads the answer to a GET of all groups, without the settings that nobody 
 test.each([
     ["1.10", "1.1"],
     ["007", "7"],
-])("warns of the number %s where it becomes %s in a text", (written, value) => {
+])("refuses the number %s where it becomes %s in a text", (written, value) => {
     const { findings } = readDefinitions(
         [{ path: "a.json", text: '{"id":"/a","cmd":"run ${config:version}"}' }],
         { ...values, config: () => value, numberText: () => written },
         plainMarathon,
     );
-    expect(findings).toMatchObject([{ code: "FILE_VALUE_NUMBER", severity: "warning", value: `"${written}"` }]);
+    expect(findings).toMatchObject([{ code: "FILE_VALUE_NUMBER", severity: "refused", value: `"${written}"` }]);
 });
 
 test("keeps the settings of groups", () => {

@@ -72,6 +72,11 @@ test.each([
     expect(read({ cmd: "a ${config:v}" }, value)).toMatchObject({ definition: { cmd }, codes: ["FILE_VALUE_WORD"] });
 });
 
+test.each(["a '${secret:v}", `a \${config:v} ${"$(".repeat(3000)}b${")".repeat(3000)}`])(
+    "a command whose quoting cannot be followed is refused: %#",
+    (cmd) => expect(read({ cmd }, "b").codes).toEqual(["FILE_VALUE_SHELL"]),
+);
+
 test("a value must not end a here-document", () => {
     expect(read({ cmd: "cat <<END\n${config:v}\nEND" }, "a\nEND\nb").codes).toEqual(["FILE_VALUE_END"]);
 });

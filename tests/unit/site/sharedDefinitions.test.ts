@@ -37,7 +37,7 @@ test.each<JsonObject>([
     ...["${secret:shop/db}", "${ config:a }", "${Config:a}", "${config:a", "${boolean:a}"].map((text) => ({
         cmd: `a ${text}`,
     })),
-])("%j stays as it is, with a warning", (definition) => {
+])("%j is refused", (definition) => {
     expect(fill(definition)).toEqual([definition, ["FILE_VALUE_UNFILLED"]]);
 });
 

@@ -230,7 +230,7 @@ function checkRelease(
     checkEnvironment([section, name], environment, report);
     given.forEach((argument, index) => {
         if (fruitlessArguments.includes(argument))
-            report.addWarning(
+            report.addError(
                 "RELEASE_FRUITLESS",
                 `${path}.arguments[${index}]`,
                 "with this argument, aliBuild leaves nothing to publish",

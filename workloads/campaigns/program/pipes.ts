@@ -4,9 +4,11 @@
  * `set -o pipefail` is not enough. Debian 12's `sh` lacks it, it fails `… | head`, and it turns `if … | grep -q` false when the input is long.
  */
 import { basename } from "node:path";
+import type { CommandNode } from "unbash";
 import { quoteForShell } from "../../../common/formats/shell";
+import { findSyntaxFault } from "../../../common/formats/shellSyntax";
 import { sha256Of } from "../../../programs/service/files";
-import { type Command, parseScript, type Pipeline } from "./shellSyntax";
+import { parseScript, type Pipeline, wordsOf } from "./pipelines";
 
 export interface PipeContext {
     /** Exit status 1 means "differs". */
@@ -23,28 +25,31 @@ export interface GuardedCommand {
 
 type Insertion = readonly [position: number, text: string];
 
-const nameOf = (command: Command | undefined): string => basename(command?.words[0]?.text ?? "");
-const isGrep = (command: Command | undefined): boolean => /^(?:[efpz]|bz|xz)?grep$/.test(nameOf(command));
+const nameOf = (command: CommandNode | undefined): string => basename(wordsOf(command)[0]?.text ?? "");
+const isGrep = (command: CommandNode | undefined): boolean => /^(?:[efpz]|bz|xz)?grep$/.test(nameOf(command));
 
 /** The highest exit status of a command that only says "nothing found". */
 function findHarmlessStatus(script: string, { commands, isTested }: Pipeline, index: number, verdict: boolean): number {
     const [command, ...readers] = commands.slice(index);
     const last = readers.at(-1);
     if (command === undefined || last === undefined) return 0;
-    if (nameOf(command) === "ls" && /2> *\/dev\/null/.test(script.slice(command.start, command.end))) return 2;
+    if (nameOf(command) === "ls" && /2> *\/dev\/null/.test(script.slice(command.pos, command.end))) return 2;
     // As in `if diff a b | grep -q '^>'`, which asks about the text.
-    if (isTested && isGrep(last) && last.words.some(({ text }) => /^(?:-[a-zA-Z]*q|--quiet)/.test(text))) return 1;
+    if (isTested && isGrep(last) && wordsOf(last).some(({ text }) => /^(?:-[a-zA-Z]*q|--quiet)/.test(text))) return 1;
     const isVerdict = verdict && readers.every((reader) => nameOf(reader) === "tee");
     return isGrep(command) && !isVerdict ? 1 : 0;
 }
 
 /** Whether `PIPESTATUS` or `$!` must refer to the pipe's own processes. Only `pipefail` can guard it then. */
-const needsOwnProcesses = (script: string, { commands, end, isInBackground }: Pipeline): boolean =>
+const needsOwnProcesses = (script: string, { commands, isInBackground }: Pipeline): boolean =>
     commands.length > 1 &&
-    (/^[\s;&|]*[^;|\n]*PIPESTATUS/.test(script.slice(end)) || (isInBackground && /\bkill\b/.test(script)));
+    (/^[\s;&|]*[^;|\n]*PIPESTATUS/.test(script.slice(commands.at(-1)?.end)) ||
+        (isInBackground && /\bkill\b/.test(script)));
 
 function isLeftAlone(script: string, pipeline: Pipeline): boolean {
-    const switches = [...script.slice(0, pipeline.start).matchAll(/\bset +(?:[-+]\w+ +)*([-+])\w*o +pipefail/g)];
+    const switches = [
+        ...script.slice(0, pipeline.commands[0]?.pos).matchAll(/\bset +(?:[-+]\w+ +)*([-+])\w*o +pipefail/g),
+    ];
     // In a subshell, `jobs` would list nothing.
     return (
         switches.at(-1)?.[1] === "+" || needsOwnProcesses(script, pipeline) || nameOf(pipeline.commands[0]) === "jobs"
@@ -52,38 +57,39 @@ function isLeftAlone(script: string, pipeline: Pipeline): boolean {
 }
 
 function guardPipeline(script: string, pipeline: Pipeline, verdict: boolean): Insertion[] {
-    const { start, end, commands } = pipeline;
-    if (commands.length === 1 || isLeftAlone(script, pipeline)) return [];
+    const { commands } = pipeline;
+    const [first, last] = [commands[0], commands.at(-1)];
+    if (first === undefined || last === undefined || first === last || isLeftAlone(script, pipeline)) return [];
     const members = commands.flatMap((command, index): Insertion[] => {
         const harmless = findHarmlessStatus(script, pipeline, index, verdict);
         // These write only when they have found a difference.
         const statusIfCutOff = ["diff", "cmp"].includes(nameOf(command)) ? 1 : 0;
         return [
-            [command.start, "{ ( _pipe_enter && :; "],
+            [command.pos, "{ ( _pipe_enter && :; "],
             [command.end, ` ); _pipe_leave $? ${index + 1} ${harmless} ${statusIfCutOff}; }`],
         ];
     });
     // A comparison that is cut off has no verdict.
     const manner = verdict ? "patient" : "brief";
-    return [[start, ` { _pipe_open ${commands.length} ${manner}; `], ...members, [end, "; _pipe_close; }"]];
+    return [[first.pos, ` { _pipe_open ${commands.length} ${manner}; `], ...members, [last.end, "; _pipe_close; }"]];
 }
 
 /** Bash 5.2 turns the commands of `$(…)` back into text before it runs them, and loses the first `;` after a here-document. */
 function shieldDocuments(script: string): string {
     let [text, done] = ["", 0];
-    for (const { start, end } of parseScript(script)?.substitutions.sort((a, b) => a.start - b.start) ?? []) {
-        const commands = script.slice(start, end);
-        if (start < done || !commands.includes("<<")) continue;
-        text += `${script.slice(done, start)}eval ${quoteForShell(shieldDocuments(commands))}`;
+    for (const { pos, end } of parseScript(script).substitutions.sort((a, b) => a.pos - b.pos)) {
+        const commands = script.slice(pos, end);
+        if (pos < done || !commands.includes("<<")) continue;
+        text += `${script.slice(done, pos)}eval ${quoteForShell(shieldDocuments(commands))}`;
         done = end;
     }
     return text + script.slice(done);
 }
 
 function guardScript(script: string, context: PipeContext, scripts: Map<string, string>): string {
-    const pipelines = parseScript(script)?.pipelines;
     // With `lastpipe`, a pipe's last command sets the variables of the shell itself.
-    if (pipelines === undefined || /\blastpipe\b/.test(script)) return `_use_pipefail; ${script}`;
+    if (findSyntaxFault(script) !== undefined || /\blastpipe\b/.test(script)) return `_use_pipefail; ${script}`;
+    const { pipelines } = parseScript(script);
     const insertions = pipelines.flatMap((pipeline) => [
         ...pipeline.commands.flatMap((command) => guardSourced(command, context, scripts)),
         ...guardPipeline(script, pipeline, context.verdict),
@@ -98,8 +104,8 @@ function guardScript(script: string, context: PipeContext, scripts: Map<string, 
 }
 
 /** A file that the command sources is a part of it. Other people's scripts, such as a release's, keep their own rules. */
-function guardSourced({ words }: Command, context: PipeContext, scripts: Map<string, string>): Insertion[] {
-    const [verb, path] = words;
+function guardSourced(command: CommandNode, context: PipeContext, scripts: Map<string, string>): Insertion[] {
+    const [verb, path] = wordsOf(command);
     if (path === undefined || (verb?.text !== "." && verb?.text !== "source")) return [];
     const name = basename(path.text.replace(/["']/g, ""));
     const script = context.readScript(name);
@@ -111,7 +117,7 @@ function guardSourced({ words }: Command, context: PipeContext, scripts: Map<str
         scripts.set(guarded, guardScript(script, context, scripts));
     }
     return [
-        [path.start, '"$(_choose_script '],
+        [path.pos, '"$(_choose_script '],
         [path.end, ` ${sha256Of(script)} ${guarded})"`],
     ];
 }

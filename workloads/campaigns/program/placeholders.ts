@@ -2,7 +2,7 @@
  * Placeholders in commands. Their values need no quotes, so they are written into the command as they are, which works inside any quotes.
  * `${seed}` is left to the shell, which has each value as a variable too.
  */
-import { findExpandable } from "./shellQuoting";
+import { locateInShell } from "../../../common/formats/shellSyntax";
 import type { Stage } from "./stages";
 
 export const PLACEHOLDERS: Readonly<Record<Stage["kind"], readonly string[]>> = {
@@ -18,14 +18,14 @@ interface Use {
     readonly before: string;
     readonly after: string;
     /** Whether the shell would expand a variable in its place. */
-    readonly isExpandable: boolean;
+    readonly isExpandable: () => boolean;
     /** It is written as `${NAME}`. */
     readonly isVariable: boolean;
 }
 
 /** @param hasRelease without one, `{release}` and `{reference}` are ordinary text */
 function listUses(command: string, hasRelease = false): Use[] {
-    const expandable = findExpandable(command);
+    const placeAt = locateInShell(command);
     const names = [...Object.values(PLACEHOLDERS).flat(), ...(hasRelease ? RELEASE_PLACEHOLDERS : [])];
     return Array.from(command.matchAll(new RegExp(`\\{(${names.join("|")})\\}`, "g")), (match) => {
         const [text, name = ""] = match;
@@ -33,7 +33,7 @@ function listUses(command: string, hasRelease = false): Use[] {
         const after = command.slice(match.index + text.length);
         // `$$` is the shell's process id.
         const isVariable = /(?<!\$)(?:\$\$)*\$$/.test(before);
-        return { name, before, after, isExpandable: expandable.has(match.index), isVariable };
+        return { name, before, after, isExpandable: () => placeAt(match.index).isExpandable, isVariable };
     });
 }
 
@@ -43,11 +43,11 @@ export const listPlaceholders = (command: string, hasRelease = false): string[] 
 
 /** Names that are written as `${NAME}` where the shell leaves that as it is, such as in single quotes. */
 export const listQuotedVariables = (command: string): string[] =>
-    listUses(command).flatMap(({ name, isVariable, isExpandable }) => (isVariable && !isExpandable ? name : []));
+    listUses(command).flatMap(({ name, isVariable, isExpandable }) => (isVariable && !isExpandable() ? name : []));
 
 /** The value itself would change the syntax in `all={inputs}`, `echo {seed}>file` and `$prefix{seed}`. */
 const needsVariable = ({ name, before, after, isExpandable }: Use): boolean =>
-    isExpandable && (name === "inputs" || /^\d*[<>]/.test(after) || /\$\w+$/.test(before));
+    (name === "inputs" || /^\d*[<>]/.test(after) || /\$\w+$/.test(before)) && isExpandable();
 
 /** @returns texts, with the name of a value between each two. They expect each value in the shell's variable `_NAME`. */
 export function compileCommand(command: string, hasRelease = false): string[] {
@@ -81,5 +81,5 @@ function overwritesVariable({ name, before }: Use): boolean {
 /** Whether versions up to 1.2, which wrote `$seed` for `{seed}`, ran this command with wrong values. */
 export const wasMisread = (command: string): boolean =>
     listUses(command).some(
-        (use) => !use.isExpandable || use.isVariable || /^\w/.test(use.after) || overwritesVariable(use),
+        (use) => !use.isExpandable() || use.isVariable || /^\w/.test(use.after) || overwritesVariable(use),
     );

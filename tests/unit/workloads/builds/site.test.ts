@@ -211,9 +211,9 @@ test.each([
     expect(warningsOf(site).some(({ code }) => code === "BUILDER_UNKNOWN_ARCHITECTURE")).toBe(warns);
 });
 
-test("warns of an argument that leaves nothing to publish", () => {
+test("refuses an argument that leaves nothing to publish", () => {
     const site = changed({ [`${daily} arguments`]: ["--no-remote-store"] }, example());
-    expect(warningsOf(site).map(({ code }) => code)).toContain("RELEASE_FRUITLESS");
+    expect(faultsOf(site).map(({ code }) => code)).toContain("RELEASE_FRUITLESS");
 });
 
 test("a job has only settings that older programs know, unless the stack file uses newer ones", () => {

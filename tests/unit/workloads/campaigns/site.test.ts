@@ -134,11 +134,25 @@ test.each(["resources", "merge resources"])("too large %s get one error", (field
 
 test.each<[string, string[]]>([
     ["{event} {event}", ["did you mean {events}?"]],
+    ["--event={event}", ["did you mean {events}?"]],
+    ["; sed -i 's/SEED/${seed}/' card", ["write {seed}"]],
+    ["; sed -i 's/${seed}/{seed}/; s|{EVENTS}|{events}|' card", []],
+    [`; python3 -c 'for event in range(3): print(f"{event}")'`, []],
+    ["; seed={seed} sh -c 'sim ${seed}'", []],
+    ["'", ["correct its syntax"]],
     ["{SEED} {out} {job_id}", ["did you mean {seed}?", "did you mean {output}?", "did you mean {job}?"]],
-    ["'${seed}'", ["write {seed}, which works inside any quotes"]],
+    ["'${seed}'", ["write {seed}"]],
     ["| awk '{print} {next} {exit}' ${x} ${event} \"${seed}\" {} {a,b} '${input}'", []],
-])("warnings about a command with %s", (text, fixes) => {
-    expect(listWarnings({ [`${pilot} command`]: `sim {seed} {output} ${text}` }).map(({ fix }) => fix)).toEqual(fixes);
+])("the faults of a command with %s", (text, fixes) => {
+    const faults = faultsOf(siteWith({ [`${pilot} command`]: `sim {seed} {output} ${text}` }));
+    expect(faults.map(({ fix }) => fix)).toEqual(fixes.map((fix) => expect.stringContaining(fix) as string));
+});
+
+test("a command with 3,000 nested substitutions is refused", () => {
+    const command = `sim {seed} {output} ${"$(".repeat(3000)}a${")".repeat(3000)}`;
+    expect(faultsOf(siteWith({ [`${pilot} command`]: command }))).toMatchObject([
+        { path: "workloads.productions.pilot.command", message: expect.stringContaining("nesting depth") as string },
+    ]);
 });
 
 test("refuses two campaigns in one folder of one host", () => {

@@ -41,23 +41,22 @@ test("they are copied to the host, and a change restarts the campaign", () => {
 });
 
 test.each([
-    ["sim.sh", "# M\xFCller\r\nA=b\r\n", "# M\xFCller\nA=b\n", false],
-    ["sim", "#!/bin/sh\r\n# \xFC\r\n", "#!/bin/sh\n# \xFC\n", false],
-    ["installer.sh", "#!/bin/sh\n\0\xFC\r\n", "#!/bin/sh\n\0\xFC\r\n", false],
-    ["sim.C", "{\r\n}\r\n", "{\n}\n", false],
-    ["table.txt", "\xFC\n", "\xFC\n", false],
-    ["card", "\xFC\r\n", "\xFC\r\n", true],
-    ["reference.csv", "pt,n\r\n", "pt,n\n", true],
-    ["marked.csv", "\xEF\xBB\xBFpt\n", "pt\n", true],
-    ["wide.csv", "\xFF\xFEp\0\n\0", "p\n", true],
-])("%s with the bytes %j arrives as %j; warning: %s", (name, written, delivered, warns) => {
+    ["sim.sh", "# M\xFCller\r\nA=b\r\n", "# M\xFCller\nA=b\n"],
+    ["sim", "#!/bin/sh\r\n# \xFC\r\n", "#!/bin/sh\n# \xFC\n"],
+    ["installer.sh", "#!/bin/sh\n\0\xFC\r\n", "#!/bin/sh\n\0\xFC\r\n"],
+    ["sim.C", "{\r\n}\r\n", "{\n}\n"],
+    ["table.txt", "\xFC\n", "\xFC\n"],
+    ["card", "\xFC\r\n", "\xFC\r\n"],
+    ["reference.csv", "pt,n\r\n", "pt,n\r\n"],
+    ["marked.csv", "\xEF\xBB\xBFpt\n", "\xEF\xBB\xBFpt\n"],
+    ["wide.csv", "\xFF\xFEp\0\n\0", "\xFF\xFEp\0\n\0"],
+])("%s with the bytes %j arrives as %j", (name, written, delivered) => {
     const result = plan({ [name]: Buffer.from(written, "latin1") });
     if ("issues" in result) throw new Error(JSON.stringify(result.issues));
-    const { workloads, warnings } = result.plan;
+    const { workloads } = result.plan;
     const { files } = workloads.campaigns.find((campaign) => campaign.name === "pilot")?.member ?? {};
     const content = files?.[`/etc/mesos-campaign/production-pilot.files/${name}`]?.content ?? "";
     expect(readContent(content)?.toString("latin1")).toBe(delivered);
-    expect(warnings.some(({ path }) => path.endsWith("files[0]"))).toBe(warns);
 });
 
 test.each<[string, string | Buffer | undefined, string]>([
