@@ -65,7 +65,9 @@ export async function pinSources(options: PinOptions): Promise<number> {
     }
     if (sources.length === 0) process.stdout.write("no source lacks a checksum\n");
     if (pins.length > 0 && recorded !== undefined)
-        process.stdout.write("add each `sha256` beside its `source` in the program\n");
+        process.stdout.write(
+            "add each `sha256` beside its `source` in the program, or as `@sha256:…` to the workers' image\n",
+        );
     else if (pins.length > 0) {
         if (readFileSync(file, "utf8") !== text) throw new UserError(`${file} has changed meanwhile: run pin again`);
         writeFileSync(file, addPins(text, pins));

@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pinSources } from "../../../cli/pin/command";
-import { findUnpinned } from "../../../cli/pin/sources";
+import { addPins, findUnpinned } from "../../../cli/pin/sources";
 import { sha256 } from "../../../operations/rescue/manifest";
 import { type JsonSchema, listVariants, siteJsonSchema } from "../../../site/jsonSchema";
 import { fieldsOf } from "../../support/schemaValues";
@@ -66,6 +66,19 @@ test.each([
     expect([status, text.match(/sha256/g)?.length]).toEqual([1, 1]);
     expect(output).toMatch(new RegExp(`Pulumi.x.yaml:3: nodejs: .*: ${reason}`));
     expect(output).not.toContain("hidden");
+});
+
+test("the images of workers get their digest in their name", () => {
+    const pinned = `config:
+  site:
+    workloads:
+      workQueue:
+        container:
+          image: sim:1@sha256:0 # sim:1
+        projectWorkers: [{projects: a, container: {image: "reco@sha256:0"}}, {container: {image: b@sha256:kept}}]`;
+    const text = pinned.replaceAll("@sha256:0", "");
+    const pins = findUnpinned(text).map((source) => ({ ...source, sha256: "0" }));
+    expect([pins.map(({ source }) => source), addPins(text, pins)]).toEqual([["sim:1", "reco"], pinned]);
 });
 
 function listPathsWithChecksum(schema: JsonSchema, path: readonly string[]): (readonly string[])[] {
