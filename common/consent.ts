@@ -10,6 +10,7 @@ export const consentEffects = [
     "quorum",
     "rollback",
     "secrets",
+    "seeds",
     "tasks",
     "together",
     "unchecked",

@@ -84,9 +84,12 @@ export function planSite(
     const faults = [...issues, ...(read?.issues ?? []), ...refusals];
     if (faults.length > 0) return { issues: faults };
     const choices = new Choices(resources);
-    const allWarnings = [...warnings, ...(read?.warnings ?? []), ...changes.map(describeChange)];
+    const allWarnings = [...warnings, ...changes.map(describeChange)];
     const chosen = choose(site, choices, resources);
-    const clashes = checkChosenPorts(chosen, hosts);
+    const clashes = [
+        ...checkChosenPorts(chosen, hosts),
+        ...workloads.list().flatMap(({ refuseChange }) => refuseChange?.(chosen, resources ?? []) ?? []),
+    ];
     if (clashes.length > 0) return { issues: clashes };
     for (const { checkDeployed } of workloads.list())
         allWarnings.push(...(checkDeployed?.(chosen, resources ?? []) ?? []));

@@ -76,6 +76,8 @@ export interface Workload extends WorkloadFields {
     readonly listDeployedPorts?: (resources: readonly RecordedResource[]) => readonly HostPort[];
     /** @returns warnings about the change from what is deployed */
     readonly checkDeployed?: (site: SiteConfig, resources: readonly RecordedResource[]) => Issue[];
+    /** @returns errors about the change from what the state records */
+    readonly refuseChange?: (site: SiteConfig, resources: readonly RecordedResource[]) => Issue[];
     /** What a rehearsal does with each of its fields. Whatever acts by itself is dropped. */
     readonly rehearsal: FieldClasses;
     /** The site may have faults. */

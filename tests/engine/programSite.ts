@@ -23,7 +23,14 @@ dns.lookup = (name, ...rest) => lookup(name.endsWith(".invalid") ? "127.0.0.1" :
 
 const failed = { task: "job-000001", state: "failed", failures: 1, files: [] };
 const CAMPAIGN: Readonly<Record<string, unknown>> = {
-    "/status.json": { state: "running", tasks: { done: 1, total: 5 }, failures: [] },
+    "/status.json": {
+        state: "running",
+        tasks: { done: 1, failed: 0, total: 5 },
+        failures: [],
+        running: [],
+        troubles: [],
+        warnings: [],
+    },
     "/tasks.json?state=running&after=": { tasks: [] },
     "/tasks.json?state=failed&after=": { tasks: [failed] },
     "/runs.json": [{ id: "run-3f9a6c01d2e4", isCurrent: true, state: "unfinished", began: "2027-01-01T00:00:00Z" }],

@@ -9,7 +9,7 @@ import type { Parts, Workload } from "../../site/workloads/workload";
 import { chainKeySecret } from "../builds/plan/logins";
 import { listCampaignAlerts } from "./alerts";
 import { checkCampaigns } from "./checks";
-import { checkDeployed, findMovedFolders, listDeployedPorts } from "./deployed";
+import { checkUpgrade, findMovedFolders, listDeployedPorts } from "./deployed";
 import { findChangedEncryption, listPlainSecrets } from "./encryption";
 import { checkMixedVersions } from "./mixedVersions";
 import { campaignUnit, NOT_SAVED } from "./paths";
@@ -27,6 +27,7 @@ import {
 } from "./plan";
 import { listPrerequisites } from "./prerequisites";
 import { campaignFields, campaignFolders, PREFERRED_PORTS } from "./schema";
+import { checkUsedSeeds, recordSeeds } from "./seeds";
 import { chooseWorkers, findSharedWorkers } from "./separation";
 import { checkStarvation } from "./starvation";
 import { reportCampaign } from "./status";
@@ -118,14 +119,17 @@ export const campaigns: Workload = {
     title: "validations, productions",
     fields: campaignFields,
     folders: campaignFolders,
-    choose: chooseWorkers,
+    choose(site, choices, resources) {
+        recordSeeds(site, choices, resources);
+        return chooseWorkers(site, choices);
+    },
     findChangedDefaults: (upgrade) => [
         ...findSharedWorkers(upgrade),
         ...findChangedEncryption(upgrade),
         ...findMovedFolders(upgrade),
     ],
     listDeployedPorts,
-    checkDeployed,
+    refuseChange: (site, resources) => [...checkUsedSeeds(site, resources), ...checkUpgrade(site, resources)],
     rehearsal: { campaigns: dropped(), validations: dropped({}), productions: dropped({}) },
     listNeeds,
     check: checkCampaigns,

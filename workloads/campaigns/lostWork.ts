@@ -1,11 +1,10 @@
 /** What a change costs a campaign: its running jobs, and with a new run also the finished ones. The plugin loads this, so it uses no schema. */
 import { isDeepStrictEqual } from "node:util";
-import { asObject } from "../../common/json";
 import { contentDigest } from "../../common/programMark";
 import type { ServiceFiles, ServiceWork } from "../../common/serviceKind";
 import { campaignPaths } from "./paths";
 import { handOverUnit } from "./program/handedOver";
-import { identifyRun, sortByName } from "./program/identity";
+import { areSameWorkers, identifyRun, sortByName } from "./program/identity";
 import { wasMisread } from "./program/placeholders";
 import type { Campaign } from "./program/settings";
 import { listStages } from "./program/stages";
@@ -58,7 +57,7 @@ function readRun({ rollout, files }: ServiceFiles): Run {
 }
 
 function compareWorkers({ workers: before, dir }: Run, { workers: after, followsRelease }: Run): string | undefined {
-    if (before === undefined || after === undefined || before.digest === after.digest) return undefined;
+    if (before === undefined || after === undefined || areSameWorkers(before, after)) return undefined;
     const differences = [
         ...(before.image === after.image ? [] : [after.image === undefined ? "no image" : `the image ${after.image}`]),
         ...(isDeepStrictEqual(before.environment, after.environment) ? [] : ["another environment"]),
@@ -94,10 +93,7 @@ function compareRuns(before: Run, after: Run): string | undefined {
 
 export const campaignWorkTraits: ServiceWork = {
     hasJobs: (unit) => !unit.startsWith(handOverUnit("")),
-    countRunning(status) {
-        const count = asObject(status["tasks"])["running"];
-        return typeof count === "number" && Array.isArray(status["running"]) ? count : undefined;
-    },
+    countRunning: ({ running }) => (Array.isArray(running) ? running.length : undefined),
     describeFreshStart(before, after) {
         try {
             return compareRuns(readRun(before), readRun(after));

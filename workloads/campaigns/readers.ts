@@ -1,28 +1,45 @@
 /** Reads a campaign's `/status.json`. */
-import { asNumber, asObject, asString, type JsonObject } from "../../common/json";
-import { listTroubles, type WorkReader, type WorkState } from "../../site/workloads/work";
+import * as z from "zod";
+import type { WorkReader, WorkState } from "../../site/workloads/work";
+import { STATES } from "./program/api";
 
-/** Versions up to 1.2 answer in another format. */
-export const isOutdated = (status: JsonObject): boolean => status["failures"] === undefined;
+const texts = z.array(z.string());
 
-export const listTexts = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : []);
+/** What the verbs and the front page use of `Status` in program/api.ts. Versions up to 1.2 answer in another format. */
+const statusSchema = z.object({
+    state: z.enum(STATES),
+    tasks: z.object({ total: z.number(), done: z.number(), failed: z.number() }),
+    troubles: texts,
+    warnings: texts,
+    isWaiting: z.boolean().optional(),
+    needsNewRun: z.boolean().optional(),
+    release: z.object({ run: z.string(), version: z.string() }).optional(),
+    running: z.array(z.object({ task: z.string() })),
+    failures: z.array(z.object({ cause: z.string(), count: z.number(), tasks: texts, hosts: texts })),
+    summary: z
+        .object({
+            verdict: z.string().optional(),
+            failures: z.array(z.object({ task: z.string(), lastLines: z.string() })),
+        })
+        .optional(),
+});
 
-export const listNotes = (status: JsonObject): string[] => [...listTroubles(status), ...listTexts(status["warnings"])];
+export type CampaignStatus = z.output<typeof statusSchema>;
 
-export function summarizeCampaign(status: JsonObject): WorkState {
-    if (isOutdated(status)) return { state: "failing", text: "runs an older version: run `pulumi-mesos up` first" };
-    const state = asString(status["state"]);
-    const tasks = asObject(status["tasks"]);
-    const [done, total, failed] = [asNumber(tasks["done"]), asNumber(tasks["total"]), asNumber(tasks["failed"])];
-    const version = asString(asObject(status["release"])["version"]);
-    const [note] = listNotes(status);
-    const counts = `${state}${version && ` with ${version}`}, ${done} of ${total} tasks done${failed > 0 ? `, ${failed} failed` : ""}`;
+export function summarizeCampaign({ state, tasks, release, troubles, warnings, isWaiting }: CampaignStatus): WorkState {
+    const { done, total, failed } = tasks;
+    const [note] = [...troubles, ...warnings];
+    const counts = `${state}${release ? ` with ${release.version}` : ""}, ${done} of ${total} tasks done${failed > 0 ? `, ${failed} failed` : ""}`;
     const details = { text: note === undefined ? counts : `${counts}: ${note}`, progress: { used: done, total } };
-    if (state === "failed" || (listTroubles(status).length > 0 && status["isWaiting"] !== true))
-        return { state: "failing", ...details };
+    if (state === "failed" || (troubles.length > 0 && isWaiting !== true)) return { state: "failing", ...details };
     return { state: state === "passed" || state === "cancelled" ? "ok" : "busy", ...details };
 }
 
-const reader: WorkReader = { describe: summarizeCampaign };
+export function readCampaignStatus(answer: unknown, describe: (status: CampaignStatus) => WorkState): WorkState {
+    const { data } = statusSchema.safeParse(answer);
+    return data ? describe(data) : { state: "failing", text: "runs an older version: run `pulumi-mesos up` first" };
+}
+
+const reader: WorkReader = { describe: (answer) => readCampaignStatus(answer, summarizeCampaign) };
 
 export const campaignReaders = { validation: reader, production: reader };

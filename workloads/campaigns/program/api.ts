@@ -137,6 +137,8 @@ export interface Status {
     readonly origin?: Origin | undefined;
     /** Its files, inputs or workers have changed since the run began. */
     readonly offersNewRun?: boolean | undefined;
+    /** That change is among its `troubles`. */
+    readonly needsNewRun?: boolean | undefined;
     /** The file or input whose digest is being taken, before the run begins. */
     readonly reading?: string | undefined;
     /** The published run that it works on, if it names a release. */
@@ -149,7 +151,7 @@ export interface Status {
     readonly troubles: readonly string[];
     /** Its only trouble is a wait that its settings allow, such as for a release. */
     readonly isWaiting: boolean;
-    /** What the campaign copes with, such as an avoided host, tolerated failures or identical results. */
+    /** What the campaign copes with, such as an avoided host or tolerated failures. */
     readonly warnings: readonly string[];
     readonly tasks: Counts;
     readonly stages: readonly StageStatus[];

@@ -1,12 +1,12 @@
 /** Reads a campaign's inputs, and prepares the folder of a run. */
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync } from "node:fs";
 import { copyFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { flush, renameDurably, sha256OfFile, writeText } from "../../../programs/service/files";
 import { formatJson } from "../../../programs/service/statusServer";
 import { parseInputList } from "./inputList";
-import { guessBeginning, isOwnRun, listRunFolders, readRecord, RUN_RECORD, type RunRecord } from "./runRecord";
-import { type Campaign, isStorageUrl, projectOf, type RunFolder, seedsOf, type Work } from "./settings";
+import { hasOtherWorkers, isOwnRun, listRunFolders, readRecord, RUN_RECORD, type RunRecord } from "./runRecord";
+import { type Campaign, projectOf, type RunFolder, type Work } from "./settings";
 
 /** Has a line `LOCATION` or `LOCATION SHA256` for each input of a validation. */
 export const INPUTS = "_inputs";
@@ -50,45 +50,22 @@ export function readInputs(work: Work): { lines: readonly string[]; faults: stri
     };
 }
 
-const MAX_MODIFIED_INPUTS = 5;
-
-/** Versions up to 1.3 wrote the list when the run began, and took no digests of these inputs. */
-function listModifiedInputs(folder: string): string[] | undefined {
-    const readTime = (path: string): number => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-    const beganMs = readTime(join(folder, INPUTS));
-    const modified = readLines(join(folder, INPUTS))?.filter(
-        (line) => !line.includes(" ") && !isStorageUrl(line) && readTime(line) > beganMs,
-    );
-    return modified?.length === 0 ? undefined : modified?.slice(0, MAX_MODIFIED_INPUTS);
-}
-
-function beginRecord(folder: string): Pick<RunRecord, "began" | "firstRecorded" | "modifiedInputs"> {
-    const now = new Date().toISOString();
-    if (readdirSync(folder).every((name) => name.startsWith(RUN_RECORD))) return { began: now };
-    return {
-        began: guessBeginning(folder).toISOString(),
-        firstRecorded: now,
-        modifiedInputs: listModifiedInputs(folder),
-    };
-}
-
 /** Creates the run's record, or brings its settings up to date. */
 export function recordRun(
     campaign: Campaign,
     { path, identity, files, inputs }: RunFolder,
-    version: string,
+    versions: readonly string[],
+    beginning: Pick<RunRecord, "began" | "firstRecorded" | "modifiedInputs"> = { began: new Date().toISOString() },
 ): RunRecord {
     const { name, work, assignment, workers } = campaign;
     const earlier = readRecord(path);
-    const seeds = work.kind === "production" ? seedsOf(work) : undefined;
-    const ownWorkers = earlier?.workers ?? workers;
+    const ownWorkers = hasOtherWorkers(earlier, campaign) ? earlier?.workers : (workers ?? earlier?.workers);
     const record: RunRecord = {
-        ...(earlier ?? beginRecord(path)),
+        ...(earlier ?? beginning),
         name,
         identity,
-        versions: [...new Set([...(earlier?.versions ?? []), version])],
+        versions: [...new Set([...(earlier?.versions ?? []), ...versions])],
         work,
-        seeds: seeds && [seeds[0], Math.max(seeds[1], earlier?.seeds?.[1] ?? 0)],
         files: files.map(({ source, sha256 }) => ({
             path: work.files.find((file) => basename(file) === basename(source)) ?? source,
             sha256,
@@ -119,7 +96,7 @@ export async function prepareFolder(campaign: Campaign, run: RunFolder, version:
     const { path, files, inputs } = run;
     mkdirSync(path, { recursive: true, mode: campaign.isPrivate === true ? 0o770 : 0o777 });
     // First, because a folder with other files and no record is that of an older version.
-    const record = recordRun(campaign, run, version);
+    const record = recordRun(campaign, run, [version]);
     // Copies, so that later changes of the user's files do not affect this run.
     for (const { source, sha256 } of files) {
         const [copy, partial] = [join(path, basename(source)), join(path, "_copy.new")];

@@ -1,18 +1,18 @@
 /** Which changes of a campaign start a new run, and which need a restart of its service. */
 import { basename } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { sha256Of } from "../../../programs/service/files";
 import { wasMisread } from "./placeholders";
 import type { Campaign, Production, Work } from "./settings";
 import { listStages } from "./stages";
 
 /** Up to version 1.3, `chunk` and the `fanIn` of a stage that merges nothing were part of the digest. These were their defaults. */
-const CHUNK = 1000;
-const FAN_IN = 10;
-const MAX_CHUNK = 10_000;
+export const CHUNK = 1000;
+export const FAN_IN = 10;
 
 export const shortDigest = (value: unknown): string => sha256Of(JSON.stringify(value)).slice(0, 12);
 
-const listJobSettings = (work: Production): unknown[] => [
+export const listJobSettings = (work: Production): unknown[] => [
     work.command,
     work.eventsPerJob,
     work.seed,
@@ -24,7 +24,7 @@ const listJobSettings = (work: Production): unknown[] => [
  * What identifies a run, as it is declared. This must not change between versions, or running campaigns would start again. The exception is a command that older versions ran with
  * wrong values: their results must not be mixed with right ones.
  */
-function listParts(work: Work, fileDigests: readonly string[], listedInputs?: readonly string[]): unknown[] {
+export function listParts(work: Work, fileDigests: readonly string[], listedInputs?: readonly string[]): unknown[] {
     const settings =
         work.kind === "production"
             ? listJobSettings(work)
@@ -79,29 +79,13 @@ export function identifyRun(work: Work, fileDigests: readonly string[], listedIn
     return shortDigest(listParts(normal, digests, listedInputs));
 }
 
-/** @returns the first of the digests by which versions up to 1.3 may have named this run, and that `exists` accepts */
-export function findFormerIdentity(
-    work: Work,
-    fileDigests: readonly string[],
-    inputs: readonly string[],
-    exists: (identity: string) => boolean,
-): string | undefined {
-    const identify = (variant: Work): string => shortDigest(listParts(variant, fileDigests, inputs));
-    const normal = identifyRun(work, fileDigests, inputs);
-    if (work.kind === "validation") {
-        const stages = work.stages.map((stage) => (stage.kind === "each" ? { ...stage, fanIn: FAN_IN } : stage));
-        return [identify(work), identify({ ...work, stages }), normal].find(exists);
-    }
-    const likely = [identify(work), identify({ ...work, chunk: CHUNK }), normal].find(exists);
-    if (likely !== undefined) return likely;
-    // Nothing has recorded its `chunk`, and the setting may have changed since.
-    const [kind, , ...rest] = listParts(work, fileDigests, inputs);
-    for (let chunk = 1; chunk <= MAX_CHUNK; chunk++) {
-        const identity = shortDigest([kind, listJobSettings({ ...work, chunk }), ...rest]);
-        if (exists(identity)) return identity;
-    }
-    return undefined;
-}
+type Workers = NonNullable<Campaign["workers"]>;
+
+/** Adding its digest to the tag of an image is no change. */
+export const areSameWorkers = (before: Workers, after: Workers): boolean =>
+    before.digest === after.digest ||
+    (after.image?.startsWith(`${before.image}@`) === true &&
+        isDeepStrictEqual([before.environment, before.volumes], [after.environment, after.volumes]));
 
 /** A digest of the settings that take effect only at a restart. The program applies all others while its jobs go on. */
 export function identifyService(campaign: Campaign): string {

@@ -131,11 +131,16 @@ export class CampaignRun {
         return session.watch.revise(progress.summary)?.passed === true ? "passed" : "failed";
     }
 
+    /** The troubles that a new run would end. */
+    private listChanges(): string[] {
+        return this.session?.watch.listTroubles(this.session.manager.progress?.phase === "held") ?? [];
+    }
+
     private listOwnTroubles(): string[] {
         const { requirements, credentials, diskTroubles, crashes } = this;
         return [
             ...crashes.troubles,
-            ...(this.session?.watch.listTroubles(this.session.manager.progress?.phase === "held") ?? []),
+            ...this.listChanges(),
             ...requirements.troubles,
             ...(this.follower?.troubles ?? []),
             ...credentials.troubles,
@@ -170,6 +175,7 @@ export class CampaignRun {
             run: this.session?.folder ?? dir,
             origin: session && describeOrigin(session.watch.record),
             offersNewRun: session?.watch.hasReasonForNewRun,
+            needsNewRun: this.listChanges().length > 0,
             reading: session === undefined ? this.chooser.digests.reading : undefined,
             release: campaign.assignment?.release,
             verdicts: work.kind === "validation" ? follower?.series.listVerdicts() : undefined,
@@ -296,7 +302,6 @@ export class CampaignRun {
         const record = await prepareFolder(campaign, run, this.options.version);
         if (requests === this.chooser.requests) this.chooser.noteOpened();
         const watch = new RunWatch(run, this.chooser.digests, campaign, record);
-        await watch.update(campaign, record);
         await watch.look();
         log(`${campaign.work.kind} ${campaign.name} is in ${run.path}`);
         const manager = new Manager({ campaign, python, runFolder: run.path, log, onChange: () => this.pacer.wake() });
@@ -334,7 +339,8 @@ export class CampaignRun {
         const [inputsStamp, requests] = [stampInputs(campaign.work), this.chooser.requests];
         const run = await this.chooser.find(campaign);
         if (run?.path !== session.folder) return false;
-        await session.watch.update(campaign, recordRun(campaign, run, this.options.version));
+        session.watch.campaign = campaign;
+        session.watch.record = recordRun(campaign, run, [this.options.version]);
         const areSame = isDeepStrictEqual(campaign.work.requires, session.campaign.work.requires);
         if (this.requirements.state !== "met" || !areSame) this.requirements = new Requirements();
         // New requirements and credentials must be checked before a task starts with them.

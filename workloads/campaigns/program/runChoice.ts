@@ -6,8 +6,17 @@ import { existsSync, readlinkSync } from "node:fs";
 import { basename, join } from "node:path";
 import { FileDigests } from "./digests";
 import { INPUTS, privateFolder, readInputs, readLines, splitInput } from "./folder";
-import { findFormerIdentity, identifyRun, shortDigest } from "./identity";
-import { isStopped, listRunFolders, readEnding, readRecord, type RunRecord } from "./runRecord";
+import { identifyRun, shortDigest } from "./identity";
+import { convertOldRun } from "./oldRuns";
+import {
+    hasOtherWorkers,
+    isStopped,
+    listRunFolders,
+    readEnding,
+    readRecord,
+    RUN_RECORD,
+    type RunRecord,
+} from "./runRecord";
 import { type Campaign, isStorageUrl, type RunFolder } from "./settings";
 
 /** A validation that follows a release adds the published run to the name. */
@@ -24,9 +33,6 @@ export const followsRelease = ({ releases, work }: Campaign): boolean =>
     releases !== undefined && work.kind === "validation";
 
 const digestsOf = ({ files }: Sources): string[] => files.map(({ sha256 }) => sha256);
-
-export const hasOtherWorkers = (record: RunRecord | undefined, { workers }: Campaign): boolean =>
-    record?.workers !== undefined && workers !== undefined && record.workers.digest !== workers.digest;
 
 const isFinished = (folder: string): boolean => ["passed", "differs"].includes(readEnding(folder).state);
 
@@ -78,12 +84,28 @@ export class RunChooser {
         const current = readCurrent(campaign.dir);
         const mayStay = current !== undefined && current !== this.givenUp && !followsRelease(campaign);
         try {
+            await this.convertOldRuns(campaign, mayStay ? current : undefined);
             return (
                 (mayStay ? await this.stayIn(current, campaign) : undefined) ?? (await this.choose(campaign, current))
             );
         } finally {
             this.digests.save();
         }
+    }
+
+    /** The current run comes first, with the copies that it has of the host's files. */
+    private async convertOldRuns(campaign: Campaign, current: string | undefined): Promise<void> {
+        const { work, dir, projectFiles = [] } = campaign;
+        const convert = async (folders: readonly string[], isKept: (path: string) => boolean): Promise<void> => {
+            const old = folders.filter((name) => !existsSync(join(dir, name, RUN_RECORD)));
+            const sources = old.length === 0 ? undefined : await this.readSources(campaign, isKept);
+            if (sources === undefined) return;
+            const identity = identifyRun(work, digestsOf(sources), sources.inputs);
+            if (listRunFolders(dir).every((name) => readRecord(join(dir, name))?.identity !== identity))
+                convertOldRun(campaign, { ...sources, identity }, old);
+        };
+        if (current !== undefined) await convert([basename(current)], (file) => !projectFiles.includes(file));
+        await convert(listRunFolders(dir), () => false);
     }
 
     private async addDigests(inputs: readonly string[]): Promise<string[]> {
@@ -141,22 +163,13 @@ export class RunChooser {
         const sources = await this.readSources(campaign, isKept, record);
         if (sources === undefined) return undefined;
         const identity = identifyRun(work, digestsOf(sources), sources.inputs);
-        const isSame =
-            record === undefined
-                ? findFormerIdentity(
-                      work,
-                      digestsOf(sources),
-                      sources.inputs,
-                      (id) => basename(path) === `run-${id}`,
-                  ) !== undefined
-                : record.identity === identity;
         // A run that is finished or stopped stays, even when it gets more work afterwards.
         const isOutdated =
             hasOtherWorkers(record, campaign) &&
             record?.laterWorkers !== workers?.digest &&
             !isFinished(path) &&
             !isStopped(path);
-        if (!isSame || isOutdated) return undefined;
+        if (record?.identity !== identity || isOutdated) return undefined;
         const inputs = await this.addDigests(readLines(join(path, INPUTS)) ?? sources.inputs);
         return { path, identity, files: sources.files, inputs };
     }
@@ -189,14 +202,8 @@ export class RunChooser {
         const run = { identity, files: sources.files, inputs };
         if (found !== undefined)
             return { ...run, path: join(dir, found.basis), inputs: await this.addDigests(readRecorded(found.path)) };
-        const unrecorded = new Set(runs.map(({ basis }) => basis));
-        for (const { basis, record } of runs) if (record !== undefined) unrecorded.delete(basis);
-        const former =
-            unrecorded.size === 0
-                ? undefined
-                : findFormerIdentity(work, digestsOf(sources), sources.inputs, (id) => unrecorded.has(`run-${id}`));
         const isPlain = workers === undefined && inputs.every((line, index) => line === sources.inputs[index]);
-        const id = former ?? (isPlain ? identity : shortDigest([identity, workers?.digest, inputs]));
+        const id = isPlain ? identity : shortDigest([identity, workers?.digest, inputs]);
         return { ...run, path: join(dir, `run-${id}`) };
     }
 }

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import type { RunEntry } from "../../../clients/batch/runs";
 import { readJson, tryReadJson, writeText } from "../../../programs/service/files";
 import type { Origin } from "./api";
-import { type Campaign, projectOf, type Seeds, type UsedRelease, type Work } from "./settings";
+import { areSameWorkers } from "./identity";
+import { type Campaign, projectOf, type UsedRelease, type Work } from "./settings";
 import { listStages } from "./stages";
 
 export const RUN_RECORD = "_run.json";
@@ -23,8 +24,6 @@ export interface RunRecord {
     readonly modifiedInputs?: readonly string[] | undefined;
     /** The latest settings. Those that affect results have never changed. */
     readonly work: Work;
-    /** All that it may have used, even if `jobs` was lowered later. */
-    readonly seeds?: Seeds | undefined;
     readonly files: readonly { readonly path: string; readonly sha256: string }[];
     /** The file `_inputs` has their digests. */
     readonly inputCount: number;
@@ -37,6 +36,9 @@ export interface RunRecord {
 
 export const readRecord = (folder: string, read = readJson): RunRecord | undefined =>
     read(join(folder, RUN_RECORD)) as RunRecord | undefined;
+
+export const hasOtherWorkers = (record: RunRecord | undefined, { workers }: Campaign): boolean =>
+    record?.workers !== undefined && workers !== undefined && !areSameWorkers(record.workers, workers);
 
 /** Exists while its owner has paused or cancelled the run. Only a running manager can read that in the database. */
 const STOPPED = "_stopped";
@@ -73,20 +75,17 @@ function readSummaryEnds(folder: string): string {
 interface Ending {
     readonly state: RunEntry["state"];
     readonly name?: string | undefined;
-    readonly seeds?: Seeds | undefined;
 }
 
 /** Runs of all versions have a summary once they have ended. */
 export function readEnding(folder: string): Ending {
     const text = readSummaryEnds(folder);
     if (text === "") return { state: "unfinished" };
-    const [, first, last] = /"seeds": \[\s*(\d+),\s*(\d+)/.exec(text) ?? [];
-    const seeds = first === undefined ? undefined : ([Number(first), Number(last)] as const);
     const name = /^ {2}"name": "(.*)"/m.exec(text)?.[1];
-    if (/^ {2}"passed": true/m.test(text)) return { state: "passed", name, seeds };
+    if (/^ {2}"passed": true/m.test(text)) return { state: "passed", name };
     // Each difference adds lines after the verdict.
     const differs = /^ {2}"verdict": "differs"|^ {6}"files": \[/m.test(text);
-    return { state: differs ? "differs" : "failed", name, seeds };
+    return { state: differs ? "differs" : "failed", name };
 }
 
 /** Without the values of variables, which may be confidential. */

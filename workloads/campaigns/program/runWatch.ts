@@ -1,14 +1,11 @@
 /** Finds what has changed around a run since it began. */
-import { readdir } from "node:fs/promises";
-import { dirname, join } from "node:path";
 import { abbreviateList } from "../../../common/wording";
-import { tryReadJson } from "../../../programs/service/files";
 import type { Summary } from "./api";
 import type { FileDigests } from "./digests";
 import { readInputs, splitInput } from "./folder";
-import { followsRelease, hasOtherWorkers } from "./runChoice";
-import { listRunFolders, readEnding, readRecord, type RunRecord } from "./runRecord";
-import { type Campaign, findCommonSeeds, isStorageUrl, type RunFolder, seedsOf } from "./settings";
+import { followsRelease } from "./runChoice";
+import { hasOtherWorkers, type RunRecord } from "./runRecord";
+import { type Campaign, isStorageUrl, type RunFolder } from "./settings";
 
 const MIN_PAUSE_MS = 2000;
 const MAX_PAUSE_MS = 600_000;
@@ -22,29 +19,9 @@ function describeChanged(paths: readonly string[], verb: string): string {
 const adviseNewRun = ({ work, name }: Campaign): string =>
     `\`pulumi-mesos run ${work.kind}/${name} --new-run\` starts a new run`;
 
-/** The checks of the stack file compare only the productions that it still has. */
-async function findUsedSeeds({ name, dir, work }: Campaign): Promise<string[]> {
-    if (work.kind !== "production") return [];
-    const neighbors = await readdir(dirname(dir)).catch(() => []);
-    const folders = [
-        ...listRunFolders(dir).map((id) => join(dir, id)),
-        ...neighbors.map((other) => join(dirname(dir), other, "current")),
-    ];
-    const warnings = new Map<string, string>();
-    for (const folder of folders) {
-        const { name: owner = name, seeds } = readRecord(folder, tryReadJson) ?? readEnding(folder);
-        const common = seeds && findCommonSeeds(seeds, seedsOf(work));
-        if (owner === name || common === undefined) continue;
-        const text = `the production ${owner} has also used the seeds ${common.join(" to ")}, and its results remain in ${folder}`;
-        warnings.set(owner, `${text}; do not combine them with these`);
-    }
-    return [...warnings.values()];
-}
-
 export class RunWatch {
     /** Files, inputs and lists on the host whose contents are no longer those of the run. */
     private changed: readonly string[] = [];
-    private usedSeeds: readonly string[] = [];
     private dueMs = 0;
     private looking: Promise<void> | undefined;
     private comparedList: { readonly sha256: string; readonly hasChanged: boolean } | undefined;
@@ -52,15 +29,9 @@ export class RunWatch {
     public constructor(
         private readonly run: RunFolder,
         private readonly digests: FileDigests,
-        private campaign: Campaign,
+        public campaign: Campaign,
         public record: RunRecord,
     ) {}
-
-    public async update(campaign: Campaign, record: RunRecord): Promise<void> {
-        this.campaign = campaign;
-        this.record = record;
-        this.usedSeeds = await findUsedSeeds(campaign);
-    }
 
     /** Returns at once, because a changed input may take long to read. */
     public lookIfDue(): void {
@@ -152,7 +123,7 @@ export class RunWatch {
     public get warnings(): string[] {
         const advice = adviseNewRun(this.campaign);
         const { modifiedInputs } = this.record;
-        const warnings = [...this.usedSeeds];
+        const warnings = [];
         if (this.changed.length > 0 && !this.isOutdated)
             warnings.push(
                 `${describeChanged(this.changed, "changed")} since this run began, and its jobs get the earlier content; ${advice}`,

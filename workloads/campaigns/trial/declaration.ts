@@ -1,10 +1,10 @@
 /** Reads one campaign for a trial. The rest of its site may be missing or wrong. */
 import { existsSync } from "node:fs";
 import { dirname, isAbsolute, relative, resolve } from "node:path";
+import * as z from "zod";
 import { findPulumiProject } from "../../../clients/pulumiProject";
 import { UsageError, UserError } from "../../../common/errors";
 import { formatIssues, type Issue, makeIssue } from "../../../common/issue";
-import { asObject, type JsonObject } from "../../../common/json";
 import { suggestName } from "../../../common/nearest";
 import { readContent } from "../../../common/programMark";
 import { readSourceFile } from "../../../common/source/sourceFile";
@@ -46,12 +46,24 @@ const KINDS = Object.entries(campaignFolders.sections);
 
 const refuse = (issues: readonly Issue[]): Error => new UserError(`nothing was run\n${formatIssues(issues)}`);
 
-export const readWorkloads = (site: TrialStack | undefined): JsonObject =>
-    asObject(asObject(site?.stack.config)["workloads"]);
+/** What is not a map counts as empty. */
+const anyMap = z.record(z.string(), z.unknown()).catch({});
+
+export const readSection = (site: TrialStack | undefined, name: string): Record<string, unknown> =>
+    anyMap.parse(anyMap.parse(anyMap.parse(site?.stack.config)["workloads"])[name]);
+
+/** The variables that the site's workers have. */
+export const readEnvironment = (site: TrialStack | undefined): Record<string, string> =>
+    Object.fromEntries(
+        Object.entries(anyMap.parse(readSection(site, "workQueue")["environment"])).map(([variable, value]) => [
+            variable,
+            typeof value === "string" ? value : JSON.stringify(value),
+        ]),
+    );
 
 function readCampaign({ kind, name, entry, root, locate }: Source): TrialCampaign {
     // A trial needs no host.
-    const declared = { [name]: { host: "none", ...asObject(entry) } };
+    const declared = { [name]: { host: "none", ...anyMap.parse(entry) } };
     const { data, error } = campaignFields[kind].safeParse(declared);
     const config = data?.[name];
     if (config === undefined) {
@@ -64,7 +76,7 @@ function readCampaign({ kind, name, entry, root, locate }: Source): TrialCampaig
     checkWork(section, work, report);
     const copies = new Map<string, { data: Buffer; mode: number }>();
     for (const need of listCopies({ kind, name, config })) {
-        const copy = readSiteFile(root, need, report.warnings);
+        const copy = readSiteFile(root, need);
         if (Array.isArray(copy)) report.errors.push(...copy);
         else
             copies.set(need.file, {
@@ -101,7 +113,7 @@ export function readFromStack(site: TrialStack, query: string): TrialCampaign {
     const { stack, file, folder } = site;
     const locate = (issues: readonly Issue[]): Issue[] => stack.locate(issues, relative(".", file));
     const all = KINDS.flatMap(([singular, kind]) =>
-        Object.entries(asObject(readWorkloads(site)[kind])).map(([name, entry]) => ({
+        Object.entries(readSection(site, kind)).map(([name, entry]) => ({
             kind,
             name,
             entry,

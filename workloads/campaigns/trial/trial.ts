@@ -13,12 +13,18 @@ import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { UsageError, UserError } from "../../../common/errors";
 import { formatIssues } from "../../../common/issue";
-import { asObject } from "../../../common/json";
 import { parseInputList } from "../program/inputList";
 import { isStorageUrl, type Validation, type Work } from "../program/settings";
 import { listStages, type Stage } from "../program/stages";
 import { compileStages } from "../program/stageScript";
-import { readFromStack, readOwnFile, readWorkloads, type TrialCampaign, type TrialStack } from "./declaration";
+import {
+    readEnvironment,
+    readFromStack,
+    readOwnFile,
+    readSection,
+    type TrialCampaign,
+    type TrialStack,
+} from "./declaration";
 import { runLocalTask, type TaskFile } from "./localTask";
 import type { TrialOptions, TrialResult, TriedTask } from "./types";
 
@@ -93,8 +99,7 @@ async function findInput(work: Validation, campaign: TrialCampaign, number: numb
 
 /** What the site does differently. */
 function listNotes({ work, warnings }: TrialCampaign, { site, options }: Trial): string[] {
-    const workQueue = asObject(readWorkloads(site)["workQueue"]);
-    const hasImage = workQueue["container"] !== undefined;
+    const hasImage = readSection(site, "workQueue")["container"] !== undefined;
     const notes: [applies: boolean, text: string][] = [
         [warnings.length > 0, formatIssues(warnings, "warning")],
         [hasImage, "the site's workers run in an image, but this runs on your own system"],
@@ -149,10 +154,7 @@ async function runTrial(campaign: TrialCampaign, trial: Trial, merges = false): 
     const folder = realpathSync(mkdtempSync(join(tmpdir(), `${work.kind}-${name.replace(/[^\w-]/g, "_")}-`)));
     for (const inner of ["results", "logs"]) mkdirSync(join(folder, inner));
     const files = placeFiles(campaign, join(folder, "files"));
-    const declared = Object.entries(asObject(asObject(readWorkloads(site)["workQueue"])["environment"]));
-    const environment = Object.fromEntries(
-        declared.map(([variable, value]) => [variable, typeof value === "string" ? value : JSON.stringify(value)]),
-    );
+    const environment = readEnvironment(site);
     const job =
         work.kind === "production"
             ? { seed: String(work.seed + number - 1), events: String(work.eventsPerJob), job: String(number) }

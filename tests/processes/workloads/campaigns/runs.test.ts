@@ -146,14 +146,10 @@ campaignTest("results of two environments are never mixed, and a finished run is
     });
 });
 
-campaignTest("a posted task is cancelled alone, and a removed production's seeds get a warning", async (bed) => {
-    await bed.start(production(2, waitFor("go")), { name: "removed" });
+campaignTest("a posted task is cancelled alone", async (bed) => {
+    await bed.start(production(2, waitFor("go")));
     bed.addWorker();
     await bed.until(({ tasks }) => tasks.running === 2);
     await bed.ask("cancel", { method: "POST", body: new URLSearchParams({ task: "job-000002" }) });
     expect(await bed.until(({ tasks }) => tasks.failed === 1)).toMatchObject({ tasks: { running: 1 }, warnings: [] });
-    await bed.stop();
-    renameSync(bed.path("out"), bed.path("production-removed"));
-    const { warnings } = await bed.run(production(1, ":", { seed: 102 }));
-    expect(warnings).toEqual([expect.stringContaining("removed has also used the seeds 102 to 102")]);
 });

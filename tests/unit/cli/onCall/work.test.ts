@@ -87,9 +87,12 @@ describe("the work of the examples", () => {
         return found;
     }
 
+    const tasks = { total: 10, done: 0, failed: 0 };
+    const emptyCampaign = { tasks, troubles: [], warnings: [], running: [], failures: [] };
+
     test("a campaign counts its tasks, unless it runs version 1.2", () => {
         const status = { state: "running", tasks: { total: 10, done: 4, failed: 1 } };
-        expect(find("production").describe({ ...status, failures: [] })).toMatchObject({
+        expect(find("production").describe({ ...emptyCampaign, ...status })).toMatchObject({
             text: "running, 4 of 10 tasks done, 1 failed",
             progress: { used: 4, total: 10 },
         });
@@ -101,14 +104,23 @@ describe("the work of the examples", () => {
         [{ state: "running", troubles: ["slow"], running: [{ task: "job-2" }] }, "failing", "--task job-2"],
         [{ state: "checking", troubles: ["the proxy has expired"] }, "failing", "shows its log"],
         [{ state: "checking", troubles: ["/release does not exist"], isWaiting: true }, "busy", "shows its log"],
+        [{ state: "failed", troubles: ["an input has changed"], needsNewRun: true }, "failing", "--new-run"],
         [{ state: "paused" }, "busy", "resumes it"],
         // A retry would use the deployed script, not the corrected one.
-        [{ state: "failed", tasks: { failed: 8 } }, "failing", "run `pulumi-mesos up` instead"],
-        [{ state: "paused", failures: [{}], troubles: ["all tasks fail"] }, "failing", "run `pulumi-mesos up`"],
-        [{ state: "passed", tasks: { failed: 1 }, warnings: ["tolerated"] }, "ok", undefined],
-        [{ state: "failed", summary: { verdict: "differs" } }, "failing", undefined],
+        [{ state: "failed", tasks: { ...tasks, failed: 8 } }, "failing", "run `pulumi-mesos up` instead"],
+        [
+            {
+                state: "paused",
+                failures: [{ cause: "", count: 1, tasks: [], hosts: [] }],
+                troubles: ["all tasks fail"],
+            },
+            "failing",
+            "run `pulumi-mesos up`",
+        ],
+        [{ state: "passed", tasks: { ...tasks, failed: 1 }, warnings: ["tolerated"] }, "ok", undefined],
+        [{ state: "failed", summary: { verdict: "differs", failures: [] } }, "failing", undefined],
     ])("a campaign that reports %j is %s", (status, expected, fix) => {
-        const { state, causes } = find("production").describe({ failures: [], ...status });
+        const { state, causes } = find("production").describe({ ...emptyCampaign, ...status });
         expect([state, causes?.at(-1)?.fix]).toEqual([expected, fix && expect.stringContaining(fix)]);
     });
 

@@ -9,7 +9,7 @@ import { campaignWith, pass1, planWith, settingsOf, siteWith } from "./sites";
 
 const queue = "workloads workQueue";
 const named = { [`${queue} cctools`]: "/opt/cctools/", "pools relval packages": [] };
-const container = { image: "i", containerizer: "mesos" };
+const container = { image: "i@sha256:0", containerizer: "mesos" };
 
 test("catalogs and campaigns use the named installation in place of packages", () => {
     const plan = planOf(siteWith(named));

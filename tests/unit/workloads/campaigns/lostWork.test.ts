@@ -34,7 +34,7 @@ test.each([
 });
 
 test.each([
-    ["container", { image: "sim:2" }, "the image sim:2: a finished, paused or cancelled run stays"],
+    ["container", { image: "sim@sha256:2" }, "the image sim@sha256:2: a finished, paused or cancelled run stays"],
     ["environment", { TUNE: "2C" }, "another environment"],
 ])("another %s of the workers is announced", async (field, value, expected) => {
     expect(await change({ [`workloads workQueue ${field}`]: value })).toContain(expected);
@@ -81,7 +81,7 @@ test("the number comes from the campaign's page", async () => {
             "content-type": "application/json",
             connection: "close",
         });
-        response.end(JSON.stringify({ tasks: { running: 3 }, running: [] }));
+        response.end(JSON.stringify({ tasks: { running: 3 }, running: [{}, {}, {}] }));
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
     const { port } = server.address() as AddressInfo;

@@ -79,21 +79,31 @@ describe("the lab of version 1.3", () => {
         expect(codes.filter((code) => /^CAMPAIGN|^SEEDS/.test(code))).toEqual([]);
     });
 
-    test("warns of the seeds of a production that is removed", () => {
-        expect(upgrade({ "workloads productions": { a: production(95, small) } }).codes).toContain("SEEDS_USED");
-        expect(upgrade({ "workloads productions": { a: production(101, small) } }).codes).not.toContain("SEEDS_USED");
+    test("refuses the seeds of a production that is removed", () => {
+        expect(() => upgrade({ "workloads productions": { a: production(95, small) } })).toThrow("SEEDS_USED");
+        expect(upgrade({ "workloads productions": { a: production(101, small) } }).members.has("a")).toBe(true);
     });
 
-    test("warns of another environment in the same change", () => {
-        expect(upgrade({ "workloads workQueue environment": { TUNE: "2C" } }).codes).toContain("CAMPAIGN_UPGRADE");
+    test("refuses another environment in the same change", () => {
+        expect(() => upgrade({ "workloads workQueue environment": { TUNE: "2C" } })).toThrow("CAMPAIGN_UPGRADE");
     });
 });
 
-test.each([
-    ["sim:1", true],
-    [`sim@sha256:${"0".repeat(64)}`, false],
-])("the image %s can be pushed again: %s", (image, warns) => {
-    expect(deploy(siteWith({ "workloads workQueue container": { image } })).codes.includes("CAMPAIGN_IMAGE")).toBe(
-        warns,
+describe("the seeds of a production that was removed long ago", () => {
+    const { state } = [{ old: production(1, { dir: "/data/old" }) }, {}, {}].reduce(
+        (before, productions) => deploy(withProductions(productions), before.state),
+        deploy(withNames([])),
+    );
+    const repeating = withProductions({ a: production(5) });
+
+    test("are refused, and one consent allows them for good", () => {
+        expect(() => deploy(repeating, state)).toThrow(/old has used the seeds 1 to 9[^]*seed: 14.*physics:seeds:a/);
+        const allowed = deploy({ ...repeating, confirm: "physics:seeds:a" }, state);
+        expect(deploy(withProductions({ a: production(5, { jobs: 99 }) }), allowed.state).members.size).toBe(1);
+    });
+
+    test.each([{ old: production(1) }, { renamed: production(1, { dir: "/data/old" }) }])(
+        "remain those of %j",
+        (productions) => expect(deploy(withProductions(productions), state).members.size).toBe(1),
     );
 });

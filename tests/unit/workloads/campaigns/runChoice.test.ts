@@ -66,6 +66,13 @@ test.each([undefined, 1000, 7, 20_000])(
     },
 );
 
+test("a run goes on when its image is pinned, but not with another digest", async () => {
+    const inImage = (image: string) => open(production(), { workers: { ...workers, digest: image, image } });
+    const { id } = await inImage("sim:1");
+    expect(await inImage("sim:1@sha256:a")).toMatchObject({ id, record: { workers: { image: "sim:1@sha256:a" } } });
+    expect((await inImage("sim:1@sha256:b")).id).not.toBe(id);
+});
+
 test("an earlier run is found again", async () => {
     const earlier = beginProduction(37);
     await open(production({ seed: 4 }));
