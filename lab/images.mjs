@@ -13,7 +13,7 @@ const here = dirname(fileURLToPath(import.meta.url));
 const script = (name) => join(here, name);
 
 /** The directory of the base tree. Each set of packages has its own. */
-export function baseDir(settings) {
+function baseDir(settings) {
   const stamp = digest({
     texts: [settings.suite, settings.basePackages.join(" ")],
     files: [script("base.sh"), script("sources.sh")],

@@ -23,7 +23,7 @@ const systems = {
   alma9: { release: alma("9.4") },
 };
 
-export const systemNames = Object.keys(systems);
+const systemNames = Object.keys(systems);
 
 /** @param {string | undefined} os the value of --os */
 export function findSystem(os) {

@@ -63,7 +63,7 @@ export async function ensureLanguages({ log = say } = {}) {
 }
 
 /** @returns the Python that has Pulumi's SDK */
-export async function ensurePulumiPython({ log = say } = {}) {
+async function ensurePulumiPython({ log = say } = {}) {
   const pip = ["--only-binary", ":all:", "--require-hashes", "-r", requirements];
   return join(await ensureVenv("pulumi-python", pip, { what: "Pulumi's SDK for Python", log, inputs: [requirements] }), "bin", "python3");
 }

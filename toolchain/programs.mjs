@@ -23,7 +23,7 @@ ${more.split("\n").map((line) => ` ${line}`).join("\n")}
 `;
 
 /** The command in /usr/bin. */
-export const launcherOf = (name) =>
+const launcherOf = (name) =>
   readFileSync(join(projectDir, "ansible-templates", "templates", "program-launch.j2"), "utf8").replaceAll("{{ name }}", name);
 
 async function pack(name, bundle, control, file, scripts = {}) {

@@ -1,13 +1,26 @@
 /** `pulumi-mesos init`: creates the files of a new site, and helps with its first connection. */
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { homedir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
+import { CloudApi } from "../../clients/openstack/api";
+import { currentEnvironment, readCloudsFile } from "../../clients/openstack/cloudFiles";
+import { type CloudRef, readCloudSettings } from "../../clients/openstack/credentials";
 import { readOffer } from "../../clients/openstack/offer";
-import { findPulumiProject, type PulumiProject, stackFileOf } from "../../clients/pulumiProject";
+import {
+    findPulumiProject,
+    findStateFolder,
+    localBackend,
+    type PulumiProject,
+    stackFileOf,
+} from "../../clients/pulumiProject";
 import { isRelativePath, resolveLocalPath } from "../../clients/localPath";
-import { updateRunContext } from "../../common/runContext";
-import { UsageError } from "../../common/errors";
+import type { Connection } from "../../clients/ssh/connection";
+import { addKnownHost, fingerprintOf, isKnownHost } from "../../clients/ssh/knownHosts";
+import { openSsh } from "../../clients/ssh/ssh";
+import { firstLine, UsageError } from "../../common/errors";
 import { quoteForShell } from "../../common/formats/shell";
+import { updateRunContext } from "../../common/runContext";
 import { PROJECT_DIR } from "../../common/project";
 import { readSourceFile } from "../../common/source/sourceFile";
 import { isExampleAddress } from "../../site/checks/placeholders";
@@ -18,16 +31,13 @@ import { exampleAnswers, type SiteAnswers } from "./answers";
 import { proposeAppStack } from "./appStack";
 import { checkLocation, DEFAULT_LOCATION, setUpBackups } from "./backups";
 import { chooseFromCloud } from "./cloudChoice";
-import { logIn } from "./cloudLogin";
 import { renderVirtualParts } from "./cloudStack";
 import { DEFAULT_SYSTEM, type HostSystem, hostSystems, isHostSystem } from "./distribution";
 import { EDITOR_SETTINGS_FILE, editorSettings, explainEditorSettings } from "./editor";
 import { gitignore, projectNameFor, renderPackage, renderStack } from "./files";
 import { renderProposal, surveyHosts } from "./fromHosts";
-import { describeNewHost, findNewHosts, recordHosts } from "./hostKeys";
 import { explainSource, renderNpmSettings } from "./npm";
 import { explainPipelines, renderPipelines } from "./pipelines";
-import { explainPlainPulumi } from "./plainPulumi";
 import { findPackageSource } from "./source";
 import { surveySystems } from "./systems";
 import { PROGRAM_FILE, renderProgramFiles, requireNewProject } from "./typescript";
@@ -151,6 +161,37 @@ async function ask(question: string, defaultAnswer: string): Promise<string> {
     }
 }
 
+const FILE = join(homedir(), ".ssh", "known_hosts");
+
+interface NewHost {
+    readonly address: string;
+    /** `TYPE BASE64`; empty when the host did not answer. */
+    readonly keys: readonly string[];
+    readonly error?: string;
+}
+
+/** Asks the hosts that `~/.ssh/known_hosts` lacks for their keys. */
+async function findNewHosts(addresses: readonly string[]): Promise<readonly NewHost[]> {
+    const unknown = addresses.filter((address) => !isKnownHost(FILE, address));
+    return Promise.all(
+        unknown.map(async (address) => {
+            const connection: Connection = { address, user: "root" };
+            try {
+                return { address, keys: await openSsh.fetchHostKeys(address, connection) };
+            } catch (error) {
+                return { address, keys: [], error: firstLine(error) };
+            }
+        }),
+    );
+}
+
+const describeNewHost = ({ address, keys, error }: NewHost): string =>
+    `  ${address}  ${error ?? keys.map(fingerprintOf).join(", ")}`;
+
+function recordHosts(hosts: readonly NewHost[]): void {
+    for (const { address, keys } of hosts) if (keys.length > 0) addKnownHost(FILE, address, 22, keys);
+}
+
 async function checkHostKeys(addresses: readonly string[]): Promise<void> {
     const hosts = await findNewHosts(addresses);
     if (hosts.length === 0) return;
@@ -169,6 +210,30 @@ async function readRunningSite(answers: SiteAnswers): Promise<string> {
 
 /** Reserved for documentation, so `check` reports it. */
 const EXAMPLE_ADMINS = "203.0.113.0/24";
+
+/** What openstacksdk calls the cloud that the variables `OS_*` describe. */
+const VARIABLES = "envvars";
+
+/**
+ * `init --cloud`: logs in with an entry of clouds.yaml, or with the variables of an openrc file.
+ * @returns also the entry for `openstack.projects`
+ */
+async function logIn(cloud: string, folder: string): Promise<{ api: CloudApi; project: CloudRef }> {
+    const environment = { ...currentEnvironment(), cwd: folder };
+    const authUrl = environment.env["OS_AUTH_URL"] || undefined;
+    const { clouds } = readCloudsFile(environment);
+    const isListed = cloud in clouds;
+    const isFile = statSync(cloud, { throwIfNoEntry: false })?.isFile() === true;
+    if (!isListed && (isFile || (cloud === VARIABLES && authUrl === undefined)))
+        throw new UsageError(
+            `--cloud is "${cloud}": to use an openrc file, run \`source ${isFile ? cloud : "FILE"}\`, then give --cloud ${VARIABLES}`,
+        );
+    const usesVariables =
+        !isListed && authUrl !== undefined && (cloud === VARIABLES || Object.keys(clouds).length === 0);
+    const api = new CloudApi(readCloudSettings(usesVariables ? { authUrl } : { cloud }, environment));
+    const region = await api.getRegion();
+    return { api, project: usesVariables ? { authUrl, region } : { cloud, region } };
+}
 
 async function readCloudSite(
     cloud: string,
@@ -221,6 +286,26 @@ function explainNextSteps({ name, masters, agents, privateKeyFile }: SiteAnswers
         );
     const steps = ["check", "preview", "up"].map((verb) => `  npx pulumi-mesos ${verb} -s ${name}\n`);
     process.stdout.write(`\nNext:\n${isProgram ? "  npm install\n  npm test\n" : ""}${steps.join("")}`);
+}
+
+function hasLogin(env: NodeJS.ProcessEnv): boolean {
+    const file = join(
+        env["PULUMI_CREDENTIALS_PATH"] || env["PULUMI_HOME"] || join(homedir(), ".pulumi"),
+        "credentials.json",
+    );
+    const text = existsSync(file) ? readFileSync(file, "utf8") : "";
+    const current = /"current":\s*"([^"]+)"/.exec(text)?.[1];
+    return current === undefined ? text.includes("$pulumiSecureStore") : current !== localBackend(env);
+}
+
+/** The one step after which plain `pulumi` works on a stack. */
+function explainPlainPulumi(stack: string, projectBackend: string | undefined, env = process.env): string {
+    const isLocal = !(env["PULUMI_BACKEND_URL"] || projectBackend || env["PULUMI_ACCESS_TOKEN"] || hasLogin(env));
+    const variables = [`PULUMI_STACK=${stack}`];
+    if (isLocal) variables.push(`PULUMI_BACKEND_URL=${quoteForShell(localBackend(env))}`);
+    if (isLocal && (env["PULUMI_CONFIG_PASSPHRASE"] ?? env["PULUMI_CONFIG_PASSPHRASE_FILE"]) === undefined)
+        variables.push(`PULUMI_CONFIG_PASSPHRASE_FILE=${quoteForShell(join(findStateFolder(env), "passphrase"))}`);
+    return `\nThe first preview or up creates the stack. Plain \`pulumi\` then works on it after:\n  export ${variables.join(" ")}\n`;
 }
 
 export async function initSite(name: string | undefined, options: InitOptions): Promise<void> {

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-export const NPM_SETTINGS_FILE = ".npmrc";
+const NPM_SETTINGS_FILE = ".npmrc";
 
 /** npm 12 refuses dependencies from Git and from URLs unless they are allowed. npm 10 ignores these settings. */
 function findPermission(source: string): string | undefined {

@@ -45,7 +45,7 @@ async function showJournal(
 }
 
 /** The active tasks; without one, the last that has ended, with the others of its pod. */
-export function chooseCurrent(tasks: readonly SiteTask[]): SiteTask[] {
+function chooseCurrent(tasks: readonly SiteTask[]): SiteTask[] {
     const active = tasks.filter(({ hasEnded }) => !hasEnded);
     if (active.length > 0) return active;
     const last = tasks.toSorted((a, b) => (a.endedMs ?? 0) - (b.endedMs ?? 0)).at(-1);

@@ -2,10 +2,13 @@
 import { resolve } from "node:path";
 import type { BackupStore } from "../../clients/backups/backupStore";
 import { isUsageError, UserError } from "../../common/errors";
+import { formatCount } from "../../common/wording";
 import { adoptSites, checkAdoption } from "../../operations/adopt/adopt";
 import { checkBackup, createBackup } from "../../operations/backup/create";
 import { type Call, openDeclaredStore, type RescueOptions } from "../../operations/rescue/call";
 import { listDataSnapshots, previewSaving, saveData } from "../../operations/backup/dataBackups";
+import { dateOf } from "../../operations/rescue/data/dates";
+import type { Snapshot } from "../../operations/rescue/data/hostData";
 import {
     describeFacts,
     findFaults,
@@ -31,9 +34,30 @@ import { keepDeployed, planLocation, type RecordedSite, requirePlan, type StackL
 import { recoverMembers } from "../../stack/members";
 import { locateSite, readRecordedSites } from "../../stack/recordedSite";
 import { SiteStack } from "../../stack/siteStack";
-import { formatSnapshot } from "./snapshotLine";
 
 const printLine = (text: string): boolean => process.stdout.write(`${text}\n`);
+
+const UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
+
+function formatBytes(bytes: number): string {
+    const power = Math.max(
+        0,
+        UNITS.findLastIndex((_, index) => bytes >= 1024 ** index),
+    );
+    return `${(bytes / 1024 ** power).toFixed(power === 0 ? 0 : 1)} ${UNITS[power] ?? ""}`;
+}
+
+/** A snapshot's line in `backup list`. Scripts read its first columns, so new ones go at the end. */
+export function formatSnapshot(name: string, snapshot: Snapshot): string {
+    const { id, host, source, isApart } = snapshot;
+    const { bytes, files } = snapshot.tags;
+    const time = `${new Date(dateOf(snapshot)).toISOString().slice(0, 19)}Z`;
+    const size = bytes === undefined ? "size unknown" : formatBytes(Number(bytes));
+    const cells = [`data ${name}`, id.slice(0, 8), time, ...new Set([host, source]), size];
+    if (files !== undefined) cells.push(formatCount(Number(files), "file"));
+    if (isApart === true) cells.push("(apart)");
+    return cells.join("  ");
+}
 
 async function printBackups(call: Call): Promise<void> {
     const store = await openDeclaredStore(call);

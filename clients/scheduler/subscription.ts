@@ -1,11 +1,28 @@
 /** Keeps a framework subscribed at the leading master, as the state machine in `protocol.ts` decides. */
-import { type Backoff, backoffMs } from "./backoff";
 import { type ConnectionOptions, MasterConnection } from "./connection";
 import { buildFrameworkInfo, buildOfferConstraints, type FrameworkDescription } from "./description";
 import { CallFailed, type SubscriptionEnded } from "./errors";
 import type { LeaderDetector } from "./masters";
 import type { Call, Event } from "./messages";
 import { type Effect, initialState, type Input, type ProtocolOptions, type State, step } from "./protocol";
+
+/** Pauses between failed connections. */
+interface Backoff {
+    /** After the first failure. @default 100 */
+    readonly baseMs?: number;
+    /** Longest pause. @default 10000 */
+    readonly maxMs?: number;
+}
+
+/**
+ * Doubles the pause with each failure. Half of it is random, so that a site's frameworks do not all connect to a new master at once.
+ * @param failures in a row, 1 or more
+ * @param random 0 … 1
+ */
+export function backoffMs(failures: number, random: number, { baseMs = 100, maxMs = 10_000 }: Backoff = {}): number {
+    const limit = Math.min(maxMs, baseMs * 2 ** Math.min(failures - 1, 30));
+    return Math.round(limit / 2 + (limit / 2) * random);
+}
 
 export interface SubscriptionOptions extends ConnectionOptions {
     readonly masters: LeaderDetector;

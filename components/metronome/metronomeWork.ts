@@ -31,7 +31,7 @@ export interface MetronomeWorkArgs {
 }
 
 /** Registers one job, and its schedule if it has one. */
-export function createMetronomeJob(
+function createMetronomeJob(
     { name: jobName, definition, schedule }: JobItem,
     { server: plan, secret }: Pick<MetronomeWorkArgs, "server" | "secret">,
     opts: pulumi.CustomResourceOptions,

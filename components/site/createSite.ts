@@ -1,15 +1,20 @@
 /** Checks and plans a site, and has it registered. The stack file, `MesosSite` and the single components all come here. */
 import * as pulumi from "@pulumi/pulumi";
+import type { RecordedResource } from "../../clients/pulumiState";
 import { parseConsents } from "../../common/consent";
 import { readRunContext } from "../../common/runContext";
 import { encodeFact } from "../../provider/facts";
+import type { ServerName } from "../../provider/resources/connections";
+import type { NoteServerArgs } from "../../provider/resources/presentServers";
 import { requirePlugin } from "../../provider/sdk/pluginEntry";
 import type { SitePlan } from "../../site";
 import { checkRenames } from "../../site/change/hostRename";
+import { listServerSources } from "../../site/deployed/record";
 import { findAbsentHosts, keepMembers, listAssigned, type Membership, withFates } from "../../site/plan/elastic";
 import { routeToScheduler } from "../../site/plan/routes";
 import { readMembers, reviewMembers } from "../autoscale/members";
 import type { SiteCloud } from "../openstack";
+import { resolveOutput } from "../shared/outputs";
 import { hasEngine } from "../shared/ownState";
 import { findScope, type Scope } from "../shared/scope";
 import {
@@ -23,10 +28,10 @@ import {
     type SiteSource,
 } from "../shared/stackFile";
 import { readRecorded, stateOf } from "../shared/stackState";
+import { endpointArgs } from "../shared/work";
 import { combineGuards } from "./guards";
 import { checkIdentity } from "./identity";
 import { MissingAddresses } from "./missingAddresses";
-import { notePresentServers } from "./presentServers";
 import { type Layout, type PreparedSite, Site } from "./site";
 
 type Plans = Pick<PreparedSite, "site" | "plan" | "work" | "setup">;
@@ -119,6 +124,43 @@ export function createSite(source: Omit<SiteSource, "state">, given: Layout): Si
         registerSite(completePlans(site, hosts, declared), given, { ...source, state }, hosts);
     const reviewed = reviewMembers(site, declared.work, given.owner);
     return reviewed === undefined ? registerWith({ hosts: members }) : reviewed.then(registerWith).catch(keepMessage);
+}
+
+const TYPE_PREFIXES: Readonly<Record<ServerName, string>> = {
+    marathon: "mesos:index:Marathon",
+    metronome: "mesos:index:Metronome",
+    masters: "mesos:index:Mesos",
+};
+
+/** @returns undefined if the site has no such server */
+function findAccess(site: Site, name: ServerName): object | undefined {
+    if (name === "masters") return site.mastersArgs();
+    const server = site.servers[name];
+    return server && { server: endpointArgs(server, site.readSecret) };
+}
+
+async function noteServer(site: Site, server: ServerName, owner: pulumi.Resource | undefined): Promise<void> {
+    const isOnServer = ({ type }: RecordedResource): boolean => type.startsWith(TYPE_PREFIXES[server]);
+    const own = readRecorded(findScope(owner)).filter(isOnServer);
+    if (own.length === 0 && !readRecorded(undefined).some(isOnServer)) return;
+    // If a secret has failed, the engine reports that, and deletes nothing.
+    const access = await resolveOutput(pulumi.output(findAccess(site, server))).catch(() => undefined);
+    if (access === undefined) return;
+    // What neither belongs to the site nor has its server from there may be on any server, so the plugin goes by its address.
+    const urns = own
+        .filter((resource) =>
+            [resource.urn, ...listServerSources(resource)].some((urn) => /pulumi-mesos:\w+:\w+\$/.test(urn)),
+        )
+        .map(({ urn }) => urn);
+    const args: NoteServerArgs = { server, access, urns };
+    await pulumi.runtime.invoke("mesos:index:noteServer", args, { parent: owner });
+}
+
+/** The engine deletes after the program's end, which waits for these calls. @param owner the site's component */
+function notePresentServers(site: Site, owner: pulumi.Resource | undefined): Site {
+    if (!pulumi.runtime.isDryRun())
+        for (const server of ["marathon", "metronome", "masters"] as const) void noteServer(site, server, owner);
+    return site;
 }
 
 function registerSite(draft: Plans, given: Layout, source: SiteSource, hosts: Membership): Site | Promise<Site> {

@@ -8,7 +8,7 @@ export { type ContainerDemand, type Demand, demandOfApp, demandOfJob, demandOfPo
 export { checkFit, listEligiblePools } from "./fit";
 export { flattenGroup, type GroupSettings } from "./group";
 export { type App, normalizeApp } from "./normalizeApp";
-export { maxExtraInstances } from "./extraInstances";
+export { maxExtraInstances } from "./upgrade";
 export { absoluteId, dependenciesOf, parentOf } from "./paths";
 export {
     canStart,

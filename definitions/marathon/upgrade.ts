@@ -7,6 +7,19 @@ import type { App } from "./normalizeApp";
 import { isAtLeast, type MarathonFacts, plainMarathon } from "./server";
 import { parseApp } from "./parsed";
 
+/**
+ * How many instances an app or pod may have temporarily beyond the declared ones, as in Marathon's own updates. That is
+ * `maximumOverCapacity` of the instances, but at least one if all of them must stay healthy: otherwise an update could never start.
+ * @param definition as the server returns it
+ */
+export function maxExtraInstances(definition: JsonObject): number {
+    // Persistent volumes keep the tasks on their agents.
+    if (isResident(definition)) return 0;
+    const { minHealthy, extra } = upgradeLimitsOf(definition);
+    const needsAll = minHealthy > 0 && minHealthy >= instancesOf(definition);
+    return extra === 0 && needsAll ? 1 : extra;
+}
+
 /** The same definition with another number of instances. */
 export function withInstances(definition: App, instances: number): App {
     const { scaling } = definition;

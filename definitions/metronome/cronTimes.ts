@@ -16,7 +16,7 @@ interface Wall {
 const formats = new Map<string, Intl.DateTimeFormat>();
 
 /** The local time in the zone. */
-export function wallTime(at: number, timeZone: string): Wall {
+function wallTime(at: number, timeZone: string): Wall {
     const format =
         formats.get(timeZone) ??
         new Intl.DateTimeFormat("en-US", {

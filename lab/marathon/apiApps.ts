@@ -12,8 +12,8 @@ import type { Draft, Marathon } from "./marathon";
 import { portDefinitionsOf } from "./taskInfo";
 import { type Instance, type Spec, targetOf, withTarget } from "./model";
 
-export const appExistsBody = (id: string): JsonObject => ({ message: `An app with id [${id}] already exists.` });
-export const appMissingBody = (id: string): JsonObject => ({ message: `App '${id}' does not exist` });
+const appExistsBody = (id: string): JsonObject => ({ message: `An app with id [${id}] already exists.` });
+const appMissingBody = (id: string): JsonObject => ({ message: `App '${id}' does not exist` });
 
 /** Checks and normalizes an app like the real Marathon. @throws {Refused} */
 export function validateApp(marathon: Marathon, given: unknown, base = "/", facts = factsOf(marathon)): App {

@@ -31,7 +31,7 @@ const localVolumesOf = ({ spec, volumeIds = [] }: Instance): JsonObject[] =>
     });
 
 /** @param servicePorts whether to include them; only the list of all tasks does */
-export function taskBody(marathon: Marathon, instance: Instance, servicePorts = false): JsonObject[] {
+function taskBody(marathon: Marathon, instance: Instance, servicePorts = false): JsonObject[] {
     const spec = marathon.specs.get(instance.spec);
     const { agent, health, ports, stagedAt, startedAt, version } = instance;
     const failed = Object.keys(instance.states).slice(0, 1);

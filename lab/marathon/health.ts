@@ -14,7 +14,7 @@ const isPassing = ({ httpStatusCodesForReady: codes }: JsonObject, status: numbe
     Array.isArray(codes) ? codes.includes(status) : status >= 200 && status < 400;
 
 /** Runs a check once. @returns the cause of a failure; undefined after a success */
-export function runProbe(check: JsonObject, host: string, port: number): Promise<string | undefined> {
+function runProbe(check: JsonObject, host: string, port: number): Promise<string | undefined> {
     const timeoutMs = secondsOr(check["timeoutSeconds"], 20) * 1000;
     return new Promise((resolve) => {
         const { protocol, path } = check;

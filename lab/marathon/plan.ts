@@ -33,7 +33,7 @@ export function kindOf({ before, after }: Change, forced = false): Kind {
 }
 
 /** Length of the longest chain of dependencies below each id. */
-export function dependencyDepths(specs: ReadonlyMap<string, Spec>, ids: readonly string[]): Map<string, number> {
+function dependencyDepths(specs: ReadonlyMap<string, Spec>, ids: readonly string[]): Map<string, number> {
     const known = new Map<string, number>();
     const depthOf = (id: string, trail: readonly string[]): number => {
         const spec = specs.get(id);

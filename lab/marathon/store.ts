@@ -11,28 +11,6 @@ export interface Store {
     flushWrites(): Promise<void>;
 }
 
-export class MemoryStore implements Store {
-    public readonly documents = new Map<string, string>();
-
-    public readDocuments(): Promise<ReadonlyMap<string, unknown>> {
-        return Promise.resolve(
-            new Map([...this.documents].map(([name, text]) => [name, JSON.parse(text) as unknown])),
-        );
-    }
-
-    public putDocument(name: string, document: unknown): void {
-        this.documents.set(name, JSON.stringify(document));
-    }
-
-    public removeDocument(name: string): void {
-        this.documents.delete(name);
-    }
-
-    public flushWrites(): Promise<void> {
-        return Promise.resolve();
-    }
-}
-
 /** Which nodes hold the documents, whose names are `KIND:ID`. */
 export interface Layout {
     /** @returns parents before their children; undefined for a document that is stored as JSON under its name */

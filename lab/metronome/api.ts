@@ -283,7 +283,7 @@ export class MetronomeApi {
     }
 }
 
-export function runBody({ id, job, status, createdAt, completedAt, task, taskStatus, startedAt }: Run): JsonObject {
+function runBody({ id, job, status, createdAt, completedAt, task, taskStatus, startedAt }: Run): JsonObject {
     const tasks = task === undefined ? [] : [{ id: task, ...(startedAt !== undefined && { startedAt: formatTime(startedAt) }), status: formatValue(taskStatus ?? "TASK_STAGING") }];
     return { id, jobId: job, status, createdAt: formatTime(createdAt), completedAt: completedAt === undefined ? null : formatTime(completedAt), tasks };
 }

@@ -3,7 +3,7 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { ensurePackages, missing } from "../../toolchain/debian.mjs";
 
 /** Each is recognized by one of its files, which is faster than a query of the package manager. */
-export const cloudPackages = [
+const cloudPackages = [
   { command: "mariadbd", package: "mariadb-server" },
   { command: "rabbitmq-server", package: "rabbitmq-server" },
   { command: "memcached", package: "memcached" },

@@ -1,11 +1,14 @@
 /** Completes a preview with what the engine does not know: backups and elastic pools. */
 import { openSsh } from "../../clients/ssh/ssh";
+import { planSite } from "../../site";
+import { findRecordedHosts, listElasticPools } from "../../site/plan/elastic";
 import { mergeSiteFiles } from "../../site/siteSources";
 import { loadSite, type StackLocation } from "../../stack/location";
-import type { Preview } from "../../stack/preview/steps";
+import { isPartial, type Preview } from "../../stack/preview/steps";
 import { listSites } from "../../stack/recordedSite";
 import { backupProblems, type Backups, readDeclaredBackups } from "../backup/status";
-import { readElasticPools } from "./elasticPools";
+import { readPoolCloud } from "../observe/pools/cloud";
+import { type PoolStatus, summarizePool } from "../observe/pools/status";
 import { createReport, type ChangeReport } from "./report";
 
 interface LiveStack {
@@ -25,6 +28,29 @@ async function readStackBackups(site: unknown, { location, canConnect }: LiveSta
     const declared = all.filter(({ maxHours }) => maxHours !== undefined);
     const chosen = declared.find((backups) => backupProblems(backups).length > 0) ?? declared[0] ?? all[0];
     return chosen ?? { parts: [], trouble: "not checked: no site is deployed" };
+}
+
+/**
+ * Elastic pools after the previewed change: size, limits, cost and quota.
+ * @param canConnect whether to read flavors and quotas from the cloud
+ * @returns undefined for a site without elastic pools, and for a preview that ended early
+ */
+async function readElasticPools(preview: Preview, canConnect: boolean): Promise<PoolStatus[] | undefined> {
+    const hasAutoscaler = (preview.site as { autoscaler?: unknown } | undefined)?.autoscaler !== undefined;
+    if (!hasAutoscaler || isPartial(preview)) return undefined;
+    const result = planSite(preview.site);
+    if ("issues" in result) return undefined;
+    const members = findRecordedHosts(
+        preview.steps.filter(({ change }) => change !== "delete"),
+        result.plan,
+    );
+    return Promise.all(
+        listElasticPools(result.plan).map(async (pool) => {
+            // The page then says "not checked", and the preview has the reason.
+            const cloud = canConnect ? await readPoolCloud(result.plan, pool, []).catch(() => undefined) : undefined;
+            return summarizePool(pool, members, cloud);
+        }),
+    );
 }
 
 /** @param live undefined for a recorded preview, which is reported as it was then */

@@ -26,7 +26,7 @@ export type RestartResult =
     | { readonly state: "refused" | "failed"; readonly reason: string; readonly fix: string };
 
 /** Whether Marathon's own restart comes to an end. It has none for pods (PodsResource.scala). */
-export function canMarathonRestart(kind: DefinitionKind, { definition, instances }: AppStatus): boolean {
+function canMarathonRestart(kind: DefinitionKind, { definition, instances }: AppStatus): boolean {
     if (kind === "pod") return false;
     const { extra, minHealthy } = upgradeLimitsOf(definition);
     if (extra === 0 && isHealthIgnored(definition)) return false;

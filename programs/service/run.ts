@@ -1,4 +1,5 @@
 /** Runs a framework: of several instances, one leads, and all use the same framework id. */
+import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import {
@@ -12,11 +13,11 @@ import {
     ZooKeeperMasters,
 } from "../../clients/scheduler";
 import { parseZooKeeperAddress } from "../../clients/zookeeper/address";
+import { LeaderWatch, standForElection } from "../../clients/zookeeper/election";
 import { ZooKeeperSession } from "../../clients/zookeeper/session";
 import type { FrameworkParts } from "./framework";
 import { type FrameworkStatus, standbyStatus } from "./frameworkStatus";
 import { type KeyValueStore, ZooKeeperStore } from "./keyValueStore";
-import { joinElection } from "./leader";
 import { exitWith, logLine, messageOf, VERSION } from "./process";
 import { readZooKeeperDigest } from "./secrets";
 import { BadConfiguration, type FrameworkConfig } from "./settings";
@@ -61,6 +62,36 @@ async function connectMasters(masters: FrameworkConfig["masters"]): Promise<Lead
     }
     const { servers, path } = parseZooKeeperAddress(masters);
     return new ZooKeeperMasters(await ZooKeeperSession.open({ servers, timeoutMs: SESSION_MS }), path);
+}
+
+const PREFIX = "member_";
+
+interface Election {
+    /** `host:port` of the leading instance; undefined while there is none. */
+    readonly leaderAddress: () => string | undefined;
+    /** Resolves when this instance becomes the leader, which it remains until its session ends. */
+    readonly elected: Promise<void>;
+}
+
+/**
+ * Elects one of a framework's instances as leader; the others stand by.
+ * @param path node below which the instances register
+ * @param address `host:port` of this instance
+ */
+async function joinElection(session: ZooKeeperSession, path: string, address: string): Promise<Election> {
+    // The node of a killed instance with the same address may still exist.
+    const member = JSON.stringify({ address, instance: randomUUID() });
+    await standForElection(session, path, PREFIX, member);
+    let leader: string | undefined;
+    const elected = new Promise<void>((resolve) => {
+        new LeaderWatch(session, path, PREFIX, (data) => {
+            leader = data === undefined ? undefined : (JSON.parse(data) as { address?: string }).address;
+            if (data === member) {
+                resolve();
+            }
+        });
+    });
+    return { leaderAddress: () => leader, elected };
 }
 
 /** Waits until this instance leads, then runs the framework until the process is told to end. */

@@ -12,7 +12,7 @@ import { checkThat, diffProperties, isWholeNumber, keptInState, type ResourceTyp
 const ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
 /** Shortest length accepted: 24 characters of 62 are 142 bits. */
-export const MIN_LENGTH = 24;
+const MIN_LENGTH = 24;
 
 const GENERATIONS = ["generation", "ownGeneration"];
 const secretOutputs = [["value"], ["former", "value"]];

@@ -1,5 +1,5 @@
 /** Changes Mesos agents: most changes restart an agent in place, others drain it first, and some give it a new id. */
-import type { Agent, MesosClient } from "../../clients/mesos/client";
+import type { Agent, MesosClient, Pings } from "../../clients/mesos/client";
 import { type Clock, realClock } from "../../common/clock";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { adviseConsent } from "../../common/consent";
@@ -7,17 +7,18 @@ import { firstLine } from "../../common/errors";
 import { type Issue, makeIssue } from "../../common/issue";
 import { askTwice, lookUp } from "../../common/lookup";
 import { isRefusedByMasters } from "../../site/change/secretChange";
-import { hasConsent } from "../gate/consent";
+import { canKeepReservations } from "../../site/change/volumes/reservations";
+import type { AgentService } from "../../site/plan/types";
+import { hasConsent, refuseLoss, type VolumeLossError } from "../gate/consent";
 import type { Gate } from "../gate/gate";
 import { unknownError } from "../gate/unknown";
 import type { HostConfigInputs } from "../host/config";
 import { agentIdentityPaths } from "../host/inspect";
+import { listVolumes } from "../volumes/inventory";
 import { AgentDrainer, type AgentWork, FIRST_DRAINING, isDeactivated } from "./agentDrains";
 import { findReplacedKey, findStrandedExecutors, newIdReason, previewAgentChange, serviceOf } from "./agentEffects";
 import type { AgentTester } from "./agentTest";
-import { findUnfitReservations, refuseAgentLoss } from "./agentVolumes";
 import { isForgotten, removalError } from "./drainErrors";
-import { MissedPings } from "./missedPings";
 import { planPoolWaves, type Role } from "./order";
 import { healthError, type ObservedService, type PreparedHost, type Strategy, waitForHost } from "./strategy";
 
@@ -29,6 +30,67 @@ const maxUnavailableOf = ([first]: readonly PreparedHost[]): number => first?.co
 function underOldName(host: PreparedHost): PreparedHost {
     const { config, before = config } = host;
     return { ...host, config: { ...config, service: { ...serviceOf(config), hostname: serviceOf(before).hostname } } };
+}
+
+const selectAgents = (agents: readonly Agent[], { service }: HostConfigInputs): Agent[] =>
+    agents.filter(({ hostname }) => hostname === (service as AgentService).hostname);
+
+/** @returns undefined if the host's agent has no volumes */
+const refuseAgentLoss = (
+    agents: readonly Agent[],
+    config: HostConfigInputs,
+    cause: string,
+): VolumeLossError | undefined =>
+    refuseLoss(cause, listVolumes(selectAgents(agents, config)), config.cluster, config.host);
+
+/** The agent's record of its reservations, if it could not start with it. The directories of its volumes stay. */
+function findUnfitReservations(agents: readonly Agent[], before: HostConfigInputs, config: HostConfigInputs): string[] {
+    const [old, next] = [before.service as AgentService, config.service as AgentService];
+    const fit = selectAgents(agents, before).every(({ resources = [] }) =>
+        canKeepReservations(resources, old.resources, next.resources),
+    );
+    return fit || old.workDir !== next.workDir ? [] : [`${next.workDir}/meta/resources`];
+}
+
+/** Those of Mesos, for masters that do not show their flags. */
+const DEFAULT_PINGS: Pings = { timeoutSec: 15, maxTimeouts: 5 };
+/** The master writes to its registry before it drops an agent from its list. */
+const MARGIN_MS = 1000;
+
+interface Absence {
+    readonly agentId: string;
+    /** -Infinity if it had begun before this run. */
+    readonly sinceMs: number;
+}
+
+/**
+ * The master resets its count of missed pings when an agent answers one, not when it registers again (`SlaveObserver` in Mesos'
+ * src/master/master.cpp). An agent that returns just after the last ping is therefore active for a moment, and then unreachable.
+ */
+class MissedPings {
+    private readonly absences = new Map<string, Absence>();
+    private pings: Promise<Pings> | undefined;
+
+    public constructor(private readonly clock: Clock) {}
+
+    /** @param isAway the agent may have missed pings already */
+    public noteRestart(host: string, agent: Agent | undefined, isAway: boolean): void {
+        if (agent === undefined) this.absences.delete(host);
+        else this.absences.set(host, { agentId: agent.id, sinceMs: isAway ? -Infinity : this.clock.now() });
+    }
+
+    /**
+     * For an agent that has just registered.
+     * @returns milliseconds until the master has either pinged it again or given it up; 0 if it cannot have missed enough pings
+     */
+    public async findWaitMs(client: MesosClient, host: string, agent: Agent): Promise<number> {
+        const absence = this.absences.get(host);
+        this.absences.delete(host);
+        if (absence?.agentId !== agent.id) return 0;
+        const awayMs = this.clock.now() - absence.sinceMs;
+        const { timeoutSec, maxTimeouts } = await (this.pings ??= client.readPings().catch(() => DEFAULT_PINGS));
+        return awayMs < (maxTimeouts - 1) * timeoutSec * 1000 ? 0 : timeoutSec * 1000 + MARGIN_MS;
+    }
 }
 
 export class AgentStrategy implements Strategy {

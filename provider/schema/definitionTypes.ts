@@ -1,4 +1,5 @@
 /** Generates the TypeScript types of apps, pods, jobs and schedules from the tables that check them. */
+import { capitalize } from "../../common/wording";
 import type { Field, Fields } from "../../definitions/fields";
 import { appFields } from "../../definitions/marathon/appFields";
 import { podFields } from "../../definitions/marathon/podFields";
@@ -11,8 +12,6 @@ const kinds: readonly { readonly name: string; readonly comment: string; readonl
     { name: "Job", comment: "A job, as in Metronome's API.", fields: jobResourceFields },
     { name: "Schedule", comment: "A schedule of a job, as in Metronome's API.", fields: scheduleFields },
 ];
-
-const capitalize = (name: string): string => `${name.charAt(0).toUpperCase()}${name.slice(1)}`;
 
 /** `AppHealthChecks` → `AppHealthCheck`, `AppEnv` → `AppEnvValue` */
 const nameItem = (name: string): string =>

@@ -2,6 +2,7 @@
 import * as ts from "typescript";
 import type { Json } from "../../common/json";
 import { ANY, type EnumSpec, type ObjectSpec, type PropertySpec, TYPE_REFERENCE, type TypeSpec } from "./spec";
+import { capitalize } from "../../common/wording";
 
 /** Parts of `pulumi.Input` that say when a value is known, not what it is. */
 const WRAPPERS = ["Promise", "OutputInstance"];
@@ -10,8 +11,6 @@ export interface ObjectProperties {
     readonly properties: Record<string, PropertySpec>;
     readonly required: string[];
 }
-
-const capitalize = (name: string): string => `${name.charAt(0).toUpperCase()}${name.slice(1)}`;
 
 /** A default is JSON, for example `600`, or words after a hyphen. */
 function parseDefault(text: string): Json | undefined {

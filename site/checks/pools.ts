@@ -1,14 +1,14 @@
 /** `pools`: users, cgroups, directories and overrides. */
+import { formatAttribute, parseAttribute } from "../../definitions/mesos/attributes";
 import { formatPath } from "../fieldPath";
 import { expandRanges } from "../hostRanges";
 import { poolDistribution } from "../plan/distribution";
+import { hasSecretReference } from "../plan/mesosSecrets";
 import type { Distribution, PoolConfig, SiteConfig } from "../schema";
-import { checkAttributes } from "./attributes";
 import { checkDisks } from "./disks";
 import { HostSuggestions } from "./hostSuggestions";
 import { checkIsolation } from "./isolation";
 import { checkName } from "./names";
-import { checkRegistries } from "./registries";
 import type { CheckInput, Report } from "./report";
 
 function checkUsers(path: string, { users }: PoolConfig, report: Report): void {
@@ -104,6 +104,61 @@ function checkProtectedHosts(
         );
 }
 
+function checkValue(path: string, value: string, { flavour }: SiteConfig["distribution"], report: Report): void {
+    const parsed = parseAttribute(value);
+    if (parsed.type === "invalid") {
+        const plain = value.replace(/[{}[\]()\s]/g, "");
+        report.addError("ATTRIBUTE_VALUE", path, `agents with this value do not start: ${parsed.reason}`, {
+            value,
+            allowed: "a number, text without brackets, or ranges such as [1-5,8-9]",
+            fix: plain === "" ? undefined : `"${plain}"`,
+        });
+        return;
+    }
+    if (parsed.type === "unsupportedNumber" && flavour === "apache") {
+        report.addError(
+            "ATTRIBUTE_VALUE",
+            path,
+            "agents with this value do not start: Mesos accepts only finite numbers of 0 or more",
+            { value, fix: `text that is not a number, such as "n${value.replace(/[\s+-]/g, "")}"` },
+        );
+        return;
+    }
+    const seen = formatAttribute(parsed);
+    if (seen !== value)
+        report.addWarning("ATTRIBUTE_READ", path, `Mesos reads this value as ${seen}`, {
+            value,
+            fix:
+                parsed.type === "scalar"
+                    ? `use ${seen} in constraints; to keep the spelling, add a letter, such as "n${value.trim()}"`
+                    : `write "${seen}", here and in constraints`,
+        });
+}
+
+/** Attributes of agents: their names, and whether Mesos reads the values as they are meant. */
+function checkAttributes(
+    path: string,
+    attributes: PoolConfig["attributes"],
+    distribution: SiteConfig["distribution"],
+    report: Report,
+): void {
+    for (const [name, given] of Object.entries(attributes)) {
+        const value = String(given);
+        const attributePath = `${path}${formatPath(["x", name]).slice(1)}`;
+        if (!/^[A-Za-z][A-Za-z0-9_./-]*$/.test(name))
+            report.addError("ATTRIBUTE_NAME", attributePath, "is not a valid attribute name", {
+                value: name,
+                allowed: "a letter, then letters, digits, _ . / -; Mesos uses ; and : as separators",
+            });
+        if (/^[A-Za-z0-9_./,+{}[\]=@ -]+$/.test(value)) checkValue(attributePath, value, distribution, report);
+        else
+            report.addError("ATTRIBUTE_VALUE", attributePath, "is not a valid attribute value", {
+                value,
+                allowed: "letters, digits and _ . / , + = @ - and spaces; Mesos uses ; and : as separators",
+            });
+    }
+}
+
 function checkOverrides(
     pool: string,
     { overrides, hosts: ranges }: PoolConfig,
@@ -139,6 +194,54 @@ function checkOverrides(
         for (const name of unknown)
             report.addError("OVERRIDE_UNKNOWN", path, "the pool does not have this host", { value: name, fix });
     }
+}
+
+const isRegistry = (name: string): boolean => /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?(:\d{1,5})?$/.test(name);
+
+function checkRegistryName(path: string, name: string, report: Report): void {
+    if (isRegistry(name)) return;
+    const meant = name.replace(/^\w+:\/\/|\/.*$/g, "").toLowerCase();
+    report.addError("REGISTRY_NAME", path, "is not the name of a registry", {
+        value: name,
+        allowed: "HOST or HOST:PORT, as in the names of its images",
+        fix: isRegistry(meant) ? `"${meant}"` : undefined,
+    });
+}
+
+/** The value of `docker_config` is never shown: it may hold a login. */
+function checkRegistries({ authentication }: SiteConfig, name: string, pool: PoolConfig, report: Report): void {
+    const { registries, flags, containerizers, imageProviders } = pool;
+    const path = formatPath(["pools", name]);
+    const names = Object.keys(registries);
+    const config = flags["docker_config"];
+    for (const registry of names)
+        checkRegistryName(formatPath(["pools", name, "registries", registry]), registry, report);
+    if (config !== undefined && names.length > 0)
+        report.addError("REGISTRY_TWICE", `${path}.flags.docker_config`, "cannot be set together with `registries`", {
+            fix: "move its logins to `registries`, and remove it",
+        });
+    else if (config !== undefined && !hasSecretReference(config))
+        report.addWarning(
+            "REGISTRY_LOGGED",
+            `${path}.flags.docker_config`,
+            "the agents write its logins to their logs",
+            {
+                fix: `declare them in ${path}.registries, which keeps them secret`,
+            },
+        );
+    if (names.length > 0 && !containerizers.includes("docker") && !imageProviders.includes("docker"))
+        report.addWarning("REGISTRY_UNUSED", `${path}.registries`, "the pool cannot run Docker images", {
+            fix: "set imageProviders: [docker]",
+        });
+    if (authentication.http === false && (names.length > 0 || Object.values(flags).some(hasSecretReference)))
+        report.addWarning(
+            "SECRET_SHOWN",
+            `${path}.${names.length > 0 ? "registries" : "flags"}`,
+            "the agents show their flags, with these secrets, to everybody who can reach them",
+            {
+                fix: "remove authentication.http: false",
+            },
+        );
 }
 
 /** Checks `pools`, and the data directories of all services. */

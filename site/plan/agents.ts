@@ -1,6 +1,8 @@
 /** Plans the Mesos agents of a pool. */
+import { listControllers } from "../../clients/mesos/cgroups";
 import { parseRange } from "../../common/ranges";
 import { expandRanges } from "../hostRanges";
+import { renderTemplate } from "../render/templates";
 import type { Distribution, PoolConfig, ResourcesConfig, SiteConfig } from "../schema";
 import { isDnsName } from "./addresses";
 import { cleanerUnit, imageGcFlags } from "./agentCleaner";
@@ -14,7 +16,6 @@ import {
     wrapsDocker,
 } from "./agentContainers";
 import { dockerAccess } from "./dockerAccess";
-import { reconnectDropIn, rootCgroupDropIn } from "./agentDropIns";
 import { formatResources } from "./agentResources";
 import type { PlanContext } from "./context";
 import { distributionOf, mesosInstall, type MesosInstall } from "./distribution";
@@ -35,7 +36,7 @@ import { formatFaultDomain } from "./masters";
 import { plainFlags, registryFiles } from "./mesosSecrets";
 import { executorFlags, socketUnit, tlsEnvironment, tlsFiles } from "./mesosTls";
 import { mesosUnitFiles } from "./mesosUnit";
-import { agentPaths as paths } from "./paths";
+import { agentPaths, agentPaths as paths } from "./paths";
 import { agentAcls, agentHttpCredentials, agentPrincipal, executorKeySecret, mesosCredential } from "./principals";
 import { secretMark } from "./secrets";
 import { leftoversDropIn } from "./startDropIns";
@@ -43,7 +44,7 @@ import type { AgentService, HostSpec, ManagedFile, Preflight } from "./types";
 import { agentZkUrl } from "./zookeeper";
 
 /** The pool's isolators, and the one without which Mesos does not start with Docker images (provisioner/store.cpp). */
-export const isolationOf = (pool: PoolConfig): readonly string[] =>
+const isolationOf = (pool: PoolConfig): readonly string[] =>
     pullsImages(pool) && !pool.isolation.includes("docker/runtime")
         ? [...pool.isolation, "docker/runtime"]
         : pool.isolation;
@@ -188,6 +189,36 @@ export function agentShapes(pool: PoolConfig): AgentShape[] {
 }
 
 export const workDirOf = (pool: PoolConfig): string => pool.workDir ?? `${pool.dataDir}/agent`;
+
+// The drop-ins below make systemd prepare an agent's start. A running agent does not need them, so a change restarts none.
+
+/**
+ * With the launcher `linux`, clusterd always runs its cgroup isolator, which expects the root cgroup to exist and enables controllers
+ * only below it (`Cgroups2IsolatorProcess::prepare`). Its `main` creates that cgroup only for the flag `agent_subsystems`, which also
+ * moves the agent out of its unit.
+ */
+function rootCgroupDropIn(pool: PoolConfig, { flavour }: Distribution): Record<string, ManagedFile> {
+    if (flavour !== "clusterd" || pool.launcher !== "linux" || !pool.containerizers.includes("mesos")) return {};
+    const parts = ["/sys/fs/cgroup", ...pool.cgroupsRoot.split("/").filter((part) => part !== "")];
+    const text = renderTemplate("root-cgroup.conf", {
+        cgroups: parts.map((_, index) => parts.slice(0, index + 1).join("/")),
+        controllers: listControllers("v2", pool.isolation)
+            .map((name) => `+${name}`)
+            .join(" "),
+    });
+    return { [`${agentPaths.unit}.d/root-cgroup.conf`]: managedFile(text) };
+}
+
+/** The agent's environment file, and with it the pool's `flags`, takes precedence over this. */
+const reconnectDropIn: Readonly<Record<string, ManagedFile>> = {
+    [`${agentPaths.unit}.d/reconnect.conf`]: managedFile(
+        [
+            "# Written by pulumi-mesos: a restarted agent kills executors that reconnect late, and 2 s are too few under load.",
+            "[Service]",
+            "Environment=MESOS_EXECUTOR_REREGISTRATION_TIMEOUT=10secs\n",
+        ].join("\n"),
+    ),
+};
 
 /** What the agents of a pool have in common, if they have the same distribution. */
 function planShared(context: PlanContext, name: string, pool: PoolConfig, distribution: Distribution) {

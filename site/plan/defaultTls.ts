@@ -8,10 +8,10 @@ import { ensembleTlsSchema } from "../schema/zookeeper";
 export type TlsSection = "zookeeper" | "masters" | "marathon" | "metronome" | "loadBalancer" | "pages";
 
 /** Docker's executors can use neither the agent's socket nor a certificate. */
-export const hasDockerExecutors = ({ containerizers }: PoolConfig): boolean => containerizers.includes("docker");
+const hasDockerExecutors = ({ containerizers }: PoolConfig): boolean => containerizers.includes("docker");
 
 /** Whether the file leaves the mode of a section's `tls` to the default. */
-export function omitsTlsMode(declared: SiteDeclaration, section: "zookeeper" | "masters" | "pages"): boolean {
+function omitsTlsMode(declared: SiteDeclaration, section: "zookeeper" | "masters" | "pages"): boolean {
     const tls = declared[section]?.tls;
     return typeof tls === "object" ? tls.mode === undefined : tls !== false;
 }

@@ -37,7 +37,7 @@ export function requiredByMasters({ authentication }: SiteConfig): Record<"agent
 }
 
 /** Whether the exporter needs credentials for masters and agents. */
-export const hasMonitorPrincipal = ({ monitoring, authentication }: SiteConfig): boolean =>
+const hasMonitorPrincipal = ({ monitoring, authentication }: SiteConfig): boolean =>
     monitoring !== undefined && authentication.http !== false;
 
 export const hasFrontPagePrincipal = ({ frontPage, authentication }: SiteConfig): boolean =>

@@ -6,9 +6,9 @@ import { Events } from "../../lab/marathon/events";
 import { type ApiRequest, type ApiResponse, type RequestHandler, createApiServer } from "../../lab/marathon/http";
 import { Marathon } from "../../lab/marathon/marathon";
 import { type Instance, isReady } from "../../lab/marathon/model";
-import { MemoryStore } from "../../lab/marathon/store";
 import { InstantRunner } from "./instantRunner";
 import { startServer, stopServer } from "./httpFake";
+import { MemoryStore } from "./memoryStore";
 
 export interface FakeMarathonOptions {
     readonly facts?: MarathonFacts;

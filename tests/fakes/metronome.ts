@@ -1,11 +1,11 @@
 /** The lab's Metronome on a loopback port, with a store in memory. Its jobs run only when a test passes `metronome.start` a cluster. */
 import type { Server } from "node:http";
 import { createApiServer } from "../../lab/marathon/http";
-import { MemoryStore } from "../../lab/marathon/store";
 import { MetronomeApi } from "../../lab/metronome/api";
 import { Metronome } from "../../lab/metronome/metronome";
 import { OLDEST_RELEASE } from "../../lab/metronome/releases";
 import { startServer, stopServer } from "./httpFake";
+import { MemoryStore } from "./memoryStore";
 
 export class FakeMetronome {
     public readonly metronome: Metronome;

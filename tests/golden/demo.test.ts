@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { wantsTour } from "../../cli/demo/command";
 import { rollingEdits, withEdits } from "../../cli/demo/edits";
 import { STACK_FILE, useOwnBackend, useOwnHome, writeSimulatedProject } from "../../cli/demo/project";
-import { describeSite } from "../../cli/demo/story";
+import { describeSite } from "../../cli/demo/tour";
 import { renderText } from "../../cli/reportText";
 import { planStackFile } from "../../stack/location";
 

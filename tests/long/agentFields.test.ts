@@ -5,7 +5,7 @@
 import { parseExport } from "../../clients/pulumiState";
 import { openSsh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
-import { realMesos } from "../../lab/distribution";
+import { realMesos } from "../../lab/site";
 import { type HostConfigInputs, parseHostConfig } from "../../provider/host/config";
 import { Connections } from "../../provider/resources/connections";
 import { hostConfigType } from "../../provider/resources/hostConfig";

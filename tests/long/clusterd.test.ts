@@ -1,5 +1,5 @@
 /** docs/runbooks/clusterd.md, from the lab's own Apache Mesos to the clusterd that PULUMI_MESOS_LAB_MESOS names. */
-import { mesosDistribution } from "../../lab/distribution";
+import { mesosDistribution } from "../../lab/site";
 import { agentIds } from "../e2e/support/endpoints";
 import { AGENTS, HOSTS, invocations, lab, on, powerOn, QUORUM } from "../e2e/support/hosts";
 import { Registry, setLogin } from "../e2e/support/registry";

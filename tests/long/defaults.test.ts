@@ -6,7 +6,7 @@ import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { mesosDistribution } from "../../lab/distribution";
+import { mesosDistribution } from "../../lab/site";
 import { schedulerSource } from "../../lab/schedulers";
 import { Capture } from "../e2e/support/capture";
 import { addressOf, AGENTS, HOSTS, lab, on, QUORUM } from "../e2e/support/hosts";

@@ -2,7 +2,7 @@
  * Mistakes in the stack file. Those that would lose data are refused. After the others, the former file or a corrected one repairs the site.
  * The tests build on each other.
  */
-import { realMesos } from "../../lab/distribution";
+import { realMesos } from "../../lab/site";
 import { agentAnswers, agentIds } from "../e2e/support/endpoints";
 import { AGENTS, invocation, on, QUORUM, tryOn } from "../e2e/support/hosts";
 import { copyDir } from "../e2e/support/places";

@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { mesosDistribution, realMesos } from "../../lab/distribution";
+import { mesosDistribution, realMesos } from "../../lab/site";
 import { addressOf, AGENTS, on, QUORUM } from "../e2e/support/hosts";
 import { load } from "../e2e/support/load";
 import { copyDir, LAB } from "../e2e/support/places";

@@ -1,7 +1,7 @@
 /** Hosts as they come: with packages of their own, and with Debian's needrestart and ufw. */
 import { join } from "node:path";
 import { openSsh } from "../../clients/ssh/ssh";
-import { realMesos } from "../../lab/distribution";
+import { realMesos } from "../../lab/site";
 import { runOnHost } from "../../provider/host/library";
 import { addressOf, fingerprint, invocations, lab, on, PREFIX, QUORUM } from "../e2e/support/hosts";
 import { LAB } from "../e2e/support/places";

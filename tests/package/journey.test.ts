@@ -4,7 +4,7 @@
  */
 import { readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { mesosDistribution, realMesos } from "../../lab/distribution";
+import { mesosDistribution, realMesos } from "../../lab/site";
 import { schedulerSource } from "../../lab/schedulers";
 import { addressOf, on, tryOn } from "../e2e/support/hosts";
 import { LAB } from "../e2e/support/places";

@@ -1,17 +1,17 @@
 /** Creates the declared virtual machines that do not exist, before their hosts are inspected. */
 import { parseExport, type RecordedResource } from "../../../clients/pulumiState";
+import { UserError } from "../../../common/errors";
+import { inspectProject } from "../../../provider/functions/checkCloud";
+import { describeRequirements } from "../../../provider/functions/cloudRequirements";
+import { readImageIds, readMachines } from "../../../site/deployed/machines";
 import { localName } from "../../../site/deployed/place";
 import { listAssigned } from "../../../site/plan/elastic";
 import type { InstancePlan, SitePlan } from "../../../site/plan/types";
 import { hasPlaceholder } from "../../../site/unknownValues";
 import { isReal, listFoundation } from "../../../stack/program/targets";
 import type { StateResource } from "../../../stack/pulumiStack";
+import type { Connect } from "../../adopt/adoptMachines";
 import { type HostPart, hostParts } from "../../rescue/manifest";
-import { announceMove, leaveOldPlace } from "../place/newPlace";
-import { type CloudSurvey, surveyCloud } from "../place/projects";
-import type { Progress } from "../../rescue/progress";
-import { findSilentHosts } from "../reachable";
-import { requireGivenSecrets, type RestoreOptions } from "../restorePlan";
 import {
     addMachineConnections,
     hasUnknowns,
@@ -19,9 +19,12 @@ import {
     type RescueContext,
     type RescueSite,
 } from "../../rescue/site";
-import type { Connect } from "../../adopt/adoptMachines";
+import { announceMove, leaveOldPlace } from "../place/newPlace";
+import { type CloudSurvey, surveyCloud } from "../place/projects";
+import type { Progress } from "../../rescue/progress";
+import { findSilentHosts } from "../reachable";
+import { requireGivenSecrets, type RestoreOptions } from "../restorePlan";
 import { mountVolumes } from "./mountVolumes";
-import { requireRoom } from "./room";
 
 /** Names of hosts whose machine, or data volume, is declared but not in the cloud. */
 export interface LostResources {
@@ -114,6 +117,40 @@ async function checkAhead(context: RescueContext, options: Options, lost: LostRe
     const parts = options.survivor === undefined ? findLostParts(site, lost) : [];
     if (parts.length > 0) await progress.runStep("backup opened and verified", () => options.openParts(parts));
     return parts;
+}
+
+/**
+ * The check with which `up` begins, before a restore has changed anything.
+ * @throws {UserError} if a project lacks a quota, a flavor, an image, a zone or a key pair
+ */
+async function requireRoom(
+    { plan, recorded }: RescueSite,
+    resources: readonly RecordedResource[],
+    connect: Connect,
+): Promise<void> {
+    const { openstack } = plan;
+    if (openstack === undefined) return;
+    const question = {
+        machines: readMachines(resources, openstack),
+        imageIds: readImageIds(resources, openstack),
+        budgets: new Map(
+            plan.pools.flatMap(({ agents }) => agents.map(({ host, rollout }) => [host, rollout.maxUnavailable])),
+        ),
+        // Declared keys need no key pair in Nova.
+        publicKeys: new Map(openstack.keyPairs.map(({ name }) => [name, []])),
+        recorded: new Map(resources.map((resource) => [localName(resource), resource])),
+        programPorts: new Set<string>(),
+        isProgram: recorded !== undefined,
+        isDryRun: true,
+    };
+    for (const project of openstack.projects) {
+        const args = { ...describeRequirements(project, openstack, question), acceptsDoubt: true };
+        const { problems } = await inspectProject(() => connect(args.cloud), args);
+        if (problems.length > 0)
+            throw new UserError(
+                `OpenStack cannot provide what the site needs; nothing was changed\n${problems.join("\n")}`,
+            );
+    }
 }
 
 /**

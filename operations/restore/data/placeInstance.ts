@@ -71,7 +71,7 @@ function takeOwnDisk(free: readonly Resource[], demand: DiskDemand): Resource | 
 }
 
 /** @returns the names of what the agent lacks, if it has no room */
-export function takeRoom(definition: App, agent: Candidate): Room | string {
+function takeRoom(definition: App, agent: Candidate): Room | string {
     const { cpus, memMiB, diskMiB, gpus, disks = [] } = demandOf(definition);
     const scalars = { cpus, mem: memMiB, gpus, disk: disks.reduce((rest, { sizeMiB }) => rest - sizeMiB, diskMiB) };
     const unreserved = agent.free.filter((resource) => reservedRole(resource) === undefined);

@@ -38,7 +38,7 @@ const MAX_HOSTS_AT_ONCE = 50;
 export const DATA_GUARD = `+/bin/sh -c 'test ! -e ${DATA_PROGRAMS}/mesos_guard.py || exec python3 -B ${DATA_PROGRAMS}/mesos_guard.py %n ${DATA_SETTINGS}'`;
 
 /** Of its service and its timer. */
-export const dataUnit = (name: string): string => `mesos-data-backup-${name}`;
+const dataUnit = (name: string): string => `mesos-data-backup-${name}`;
 
 interface DataHost {
     readonly site: SiteConfig;

@@ -78,7 +78,7 @@ function expandEntry(site: SiteConfig, key: string, config: DataConfig): DataSet
 }
 
 /** The key of the entry that is implied for an id or a path. Stores have it in their folders' names, so it must never change. */
-export const toDataKey = (text: string): string =>
+const toDataKey = (text: string): string =>
     text
         .toLowerCase()
         .replace(/[^a-z0-9]+/g, "-")

@@ -3,23 +3,22 @@ import { stringify } from "yaml";
 import { omitUndefined } from "../../../common/json";
 import type { ExporterFile, Target } from "../../../programs/exporter/settings";
 import { toUserUrl } from "../../../programs/pages/settings";
+import { listServices, type ServicesPlan } from "../../plan/services";
 import { renderTemplate } from "../../render/templates";
 import type { SiteConfig } from "../../schema";
 import { serviceKinds } from "../../serviceKinds";
 import { listParts } from "../../workloads/workload";
 import { alertingConfig, alertmanagerFiles, alertmanagerScrapes, listAlertingAlerts } from "./alertDelivery";
-import { alertRules, type MonitoredServices } from "./alerts";
+import { type Alert, alertRules, type MonitoredServices } from "./alerts";
 import { listProbedCertificates } from "../discovery/balancerTls";
 import type { PlanContext } from "../../plan/context";
 import { listElasticPools, listPoolHosts } from "../../plan/elastic";
 import { deferFile, enabledUnit, jsonFile, managedDirectory, managedFile, programFile } from "../../plan/files";
 import { type Host, resolveHosts, resolveMembers } from "../../plan/hosts";
-import { listJobAlerts } from "./jobAlerts";
 import { makeHostSpec } from "../../plan/makeHostSpec";
 import { frontPageUrl } from "../../plan/pages";
 import { monitorPrincipal, principalSecret } from "../../plan/principals";
 import { secretMark } from "../../plan/secrets";
-import { listServices, type ServicesPlan } from "../../plan/services";
 import { nodeCommand } from "../../plan/systems";
 import type { AccessService, Endpoint, HostSpec, LoginPlan, ManagedFile } from "../../plan/types";
 import { listDataSets } from "../backup/dataSets";
@@ -106,6 +105,39 @@ function planExporterJobs(site: SiteConfig, plan: ServicesPlan): ExporterJobs {
         }
     }
     return Object.fromEntries(Object.entries(jobs).filter(([, targets]) => targets.length > 0));
+}
+
+/** Metronome's timer waits at least a minute, so a run may start that late (JobSpecSchedulerActor.scala). */
+const LATE_SEC = 120;
+
+/**
+ * Alerts for Metronome's scheduled jobs.
+ * @param frontPage its address, if the site has one
+ */
+function listJobAlerts(plan: ServicesPlan, frontPage: string | undefined): Alert[] {
+    const server = plan.schedulers.find(({ kind }) => kind === "metronome")?.urls[0];
+    if (server === undefined) return [];
+    const id = "{{ $labels.id }}";
+    const page =
+        frontPage === undefined
+            ? `${server}/v1/jobs/${id}?embed=history&embed=activeRuns`
+            : `${frontPage}#work-job%20${id}`;
+    const common = { severity: "warning", runbook: "work", page } as const;
+    // Without `instance`, so that an alert stays the same when another server leads.
+    return [
+        {
+            ...common,
+            alert: "JobFailed",
+            expr: 'max by (id) (metronome_job_failed{scheduled="true"}) == 1',
+            summary: `the last run of the job ${id} has failed`,
+        },
+        {
+            ...common,
+            alert: "JobSkipped",
+            expr: `max by (id) (metronome_job_overdue_seconds) > ${LATE_SEC}`,
+            summary: `the job ${id} was due {{ $value | humanizeDuration }} ago, and has not started`,
+        },
+    ];
 }
 
 function monitoredServices(

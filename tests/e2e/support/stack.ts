@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { declareDistribution, mesosDistribution } from "../../../lab/distribution";
+import { declareDistribution, mesosDistribution } from "../../../lab/site";
 import { loadStack } from "../../../site/load";
 import { checkAnnounced } from "./announced";
 import { PREFIX } from "./hosts";

@@ -7,12 +7,12 @@ import type { TaskRunner } from "../../../lab/marathon/instances";
 import { Marathon } from "../../../lab/marathon/marathon";
 import { placementOf } from "../../../lab/marathon/matching";
 import { healthChecksOf, type Instance, type Spec } from "../../../lab/marathon/model";
-import { MemoryStore } from "../../../lab/marathon/store";
 import { isResident } from "../../../lab/marathon/volumes";
 import { volumeResource } from "../volumes";
 import { type Process, readSetting, type SimulatedHost } from "./host";
 import type { SimulatedMasters } from "./masters";
 import type { SimulatedZooKeeper } from "./zookeeper";
+import { MemoryStore } from "../memoryStore";
 
 const SECRETS = "/etc/marathon/marathon-secrets.env";
 

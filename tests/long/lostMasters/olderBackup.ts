@@ -1,5 +1,5 @@
 /** Restores from a backup that is older than the site. */
-import { mesosDistribution } from "../../../lab/distribution";
+import { mesosDistribution } from "../../../lab/site";
 import { agentAnswers, ask, leadingMaster, operatorAuth } from "../../e2e/support/endpoints";
 import { addressOf, AGENTS, lab, on, powerOn, QUORUM } from "../../e2e/support/hosts";
 import { load } from "../../e2e/support/load";

@@ -5,8 +5,9 @@ import { Events } from "../../../lab/marathon/events";
 import { marathonLayout } from "../../../lab/marathon/layout";
 import { Marathon } from "../../../lab/marathon/marathon";
 import type { Instance, Spec } from "../../../lab/marathon/model";
-import { MemoryStore, ZooKeeperStore } from "../../../lab/marathon/store";
+import { ZooKeeperStore } from "../../../lab/marathon/store";
 import { MemorySession } from "../../fakes/zooKeeperSession";
+import { MemoryStore } from "../../fakes/memoryStore";
 
 // Its clocks are not looked at here.
 jest.useFakeTimers();

@@ -1,8 +1,8 @@
 /** Offers for runs of the lab's Metronome. */
 import type { Offer, Scheduler, TaskInfo } from "../../../clients/scheduler";
-import { MemoryStore } from "../../../lab/marathon/store";
 import { JobLauncher } from "../../../lab/metronome/launcher";
 import { Metronome } from "../../../lab/metronome/metronome";
+import { MemoryStore } from "../../fakes/memoryStore";
 
 // Its clock is not looked at here.
 jest.useFakeTimers();

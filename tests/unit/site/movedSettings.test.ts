@@ -1,7 +1,6 @@
 import { UNKNOWN } from "../../../common/json";
 import type { HostSpec } from "../../../site";
-import { classifyAgentUpdate } from "../../../site/change/agentChange";
-import { findRecoveryFaults } from "../../../site/change/agentRecovery";
+import { classifyAgentUpdate, findRecoveryFaults } from "../../../site/change/agentChange";
 import { checkMoves } from "../../../site/change/placeChange";
 import { listServices } from "../../../site/plan/services";
 import { changed, planOf, type Tree } from "./sites";

@@ -1,7 +1,7 @@
 /** What exists before the model site's first `up`: empty hosts, downloads, a stratum 0, Git, the storage and an Alertmanager. */
 import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { mesosDistribution } from "../../../../lab/distribution";
+import { mesosDistribution } from "../../../../lab/site";
 import { sha256Of } from "../../../../programs/service/files";
 import { addressOf } from "../hosts";
 import { offerEnvironment } from "../analysis";

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { formatSnapshot } from "../../../../cli/rescue/snapshotLine";
+import { formatSnapshot } from "../../../../cli/rescue/command";
 import type { Ssh } from "../../../../clients/ssh/ssh";
 import { selectSnapshots } from "../../../../operations/rescue/data/choose";
 import { readDataAges } from "../../../../operations/backup/dataBackups";

@@ -1,11 +1,11 @@
 /** A standby of Metronome whose leader has died, as the lab's one answers. */
 import { MetronomeClient } from "../../../../clients/metronome/client";
-import { MemoryStore } from "../../../../lab/marathon/store";
 import { createApiServer } from "../../../../lab/marathon/http";
 import { MetronomeApi } from "../../../../lab/metronome/api";
 import { answerWithoutLeader } from "../../../../lab/metronome/main";
 import { Metronome } from "../../../../lab/metronome/metronome";
 import { startServer, stopServer } from "../../../fakes/httpFake";
+import { MemoryStore } from "../../../fakes/memoryStore";
 
 const job = { id: "backup", run: { cmd: "backup", cpus: 0.1, mem: 64, disk: 0 } };
 const metronome = new Metronome(new MemoryStore());

@@ -1,5 +1,5 @@
 import { parseMasterAddress, type TaskReference } from "../../../../clients/scheduler";
-import { backoffMs } from "../../../../clients/scheduler/backoff";
+import { backoffMs } from "../../../../clients/scheduler/subscription";
 import { initialState, type Input, parseRedirectHost, type State, step } from "../../../../clients/scheduler/protocol";
 import { Reconciler } from "../../../../clients/scheduler/reconciler";
 import { below, chance, SEEDS } from "./random";
