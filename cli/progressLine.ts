@@ -1,6 +1,6 @@
 /** Shows on a terminal that a long reading of a site advances. */
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
-import { RECEIVED_CHANNEL } from "../clients/http/body";
+import { RECEIVED_CHANNEL } from "../clients/http/request";
 import { runningSweeps } from "../operations/observe/sweep";
 
 const INTERVAL_MS = 1000;

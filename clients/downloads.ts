@@ -4,7 +4,7 @@ import type { IncomingMessage } from "node:http";
 import { firstLine, UserError } from "../common/errors";
 import { locateImage } from "../common/imageName";
 import { asObject, asString } from "../common/json";
-import { readText, RequestError, sendRequest } from "./http/request";
+import { followRedirects, readText, RequestError } from "./http/request";
 
 export interface DownloadAccess {
     /** Certificates of the authorities to trust, PEM. @default - those that Node.js trusts */
@@ -13,7 +13,6 @@ export interface DownloadAccess {
     readonly login?: string;
 }
 
-const MAX_REDIRECTS = 10;
 const SILENCE_MS = 60_000;
 const manifestTypes = [
     "application/vnd.oci.image.index.v1+json",
@@ -24,39 +23,13 @@ const manifestTypes = [
 
 type Headers = Readonly<Record<string, string>>;
 
-async function sendGet(url: URL, headers: Headers, ca: string | undefined): Promise<IncomingMessage> {
-    const silence = new AbortController();
-    const timer = setTimeout(() => silence.abort(), SILENCE_MS);
-    try {
-        const response = await sendRequest(url, {
-            headers: { ...headers, "User-Agent": "pulumi-mesos" },
-            ca,
-            signal: silence.signal,
-        });
-        return response.setTimeout(SILENCE_MS, () => silence.abort());
-    } catch (error) {
+/** Only the first server may ask for a login. */
+async function openUrl(url: URL, headers: Headers, ca: string | undefined): Promise<IncomingMessage> {
+    const response = await followRedirects(url, { headers, ca }, SILENCE_MS).catch((error: unknown) => {
         const isUntrusted = error instanceof RequestError && error.hasBadCertificate;
         throw new UserError(`${url.host}: ${firstLine(error)}${isUntrusted ? "; name its authority with --ca" : ""}`);
-    } finally {
-        clearTimeout(timer);
-    }
-}
-
-/** Follows redirects. Only the first server gets a login, or may ask for one. */
-async function openUrl(start: URL, headers: Headers, ca: string | undefined): Promise<IncomingMessage> {
-    let url = start;
-    for (let count = 0; count <= MAX_REDIRECTS; count++) {
-        const isFirst = url.origin === start.origin;
-        const response = await sendGet(url, isFirst ? headers : { Accept: headers["Accept"] ?? "*/*" }, ca);
-        const { location } = response.headers;
-        if (location === undefined || !String(response.statusCode).startsWith("3"))
-            return isFirst ? response : requireSuccess(response);
-        response.destroy();
-        url = new URL(location, url);
-        if (start.protocol === "https:" && url.protocol !== "https:")
-            throw new UserError(`it redirects to ${url.origin}, which does not use HTTPS`);
-    }
-    throw new UserError(`more than ${MAX_REDIRECTS} redirects`);
+    });
+    return new URL(response.url ?? url).origin === url.origin ? response : requireSuccess(response);
 }
 
 function requireSuccess(response: IncomingMessage): IncomingMessage {

@@ -10,8 +10,8 @@ export interface MesosTls {
 }
 
 /** Whether the server may speak plain text only: it closed the connection, or did not answer with TLS. */
-export const indicatesPlaintext = ({ code = "" }: NodeJS.ErrnoException): boolean =>
-    code === "ECONNRESET" || code === "EPROTO" || code.startsWith("ERR_SSL_");
+export const indicatesPlaintext = (error: NodeJS.ErrnoException | undefined): boolean =>
+    /^(ECONNRESET$|EPROTO$|ERR_SSL_)/.test(error?.code ?? "");
 
 /** Node.js' and OpenSSL's codes for a certificate that is not trusted, or does not name the server. */
 const CERTIFICATE_ERROR = /^(CERT_|ERR_TLS_CERT_|UNABLE_TO_|DEPTH_ZERO_SELF_SIGNED|SELF_SIGNED_CERT|HOSTNAME_MISMATCH)/;

@@ -1,5 +1,7 @@
 /** Requests to the REST APIs of GitHub and GitLab. */
+import type { IncomingHttpHeaders } from "node:http";
 import { type Clock, realClock } from "../../common/clock";
+import { followRedirects, requestText } from "../http/request";
 import { isRateLimited, readWaitMs } from "./rateLimit";
 
 export class RequestError extends Error {
@@ -55,7 +57,7 @@ export const connectToGitlab = ({ token, ...server }: Server): Connection => ({
 
 interface Answer {
     readonly body: unknown;
-    readonly headers: Headers;
+    readonly headers: IncomingHttpHeaders;
 }
 
 async function sendOnce(
@@ -65,25 +67,18 @@ async function sendOnce(
     body?: object,
 ): Promise<Answer> {
     const request = `${method} ${url}${path}`;
-    let response: Response;
-    try {
-        response = await fetch(`${url.replace(/\/$/, "")}${path}`, {
-            method,
-            headers: body === undefined ? headers : { ...headers, "Content-Type": "application/json" },
-            body: body && JSON.stringify(body),
-            signal: AbortSignal.timeout(timeoutSec * 1000),
-        });
-    } catch (error) {
-        const { cause, message } = error as Error & { cause?: { code?: string } };
-        throw new RequestError(`${request}: ${cause?.code ?? message}`, 0);
-    }
-    const text = await response.text();
-    if (response.ok)
+    const type = body && { "Content-Type": "application/json" };
+    const call = { method, headers: { ...headers, ...type }, body: JSON.stringify(body) };
+    const { response, text } = await requestText(`${url.replace(/\/$/, "")}${path}`, call, timeoutSec * 1000, followRedirects).catch((error: unknown) => {
+        throw new RequestError(`${request}: ${(error as Error).message}`, 0);
+    });
+    const status = response.statusCode ?? 0;
+    if (status < 300)
         return { body: text === "" ? undefined : (JSON.parse(text) as unknown), headers: response.headers };
     const waitMs = readWaitMs(response, text, clock.now());
     const advice = waitMs === undefined ? "" : `; try again in ${Math.ceil(waitMs / 1000)} s`;
-    const message = `${request}: HTTP ${response.status} ${text.slice(0, 300)}${advice}`;
-    throw new RequestError(message, isRateLimited(response, text) ? 429 : response.status, waitMs);
+    const message = `${request}: HTTP ${status} ${text.slice(0, 300)}${advice}`;
+    throw new RequestError(message, isRateLimited(response, text) ? 429 : status, waitMs);
 }
 
 /** Repeats requests that may succeed later, but never one that may have created something. */
@@ -123,7 +118,7 @@ export async function readList(connection: Connection, path: string): Promise<un
             throw new RequestError(`GET ${connection.url}${path}: the answer is not a list`, 200);
         items.push(...(answer as unknown[]));
         // GitLab removes the notes that a reader may not see after it has cut the page.
-        if (answer.length < pageSize && (headers.get("x-next-page") ?? "") === "") break;
+        if (answer.length < pageSize && (headers["x-next-page"] ?? "") === "") break;
     }
     return items;
 }

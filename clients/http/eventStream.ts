@@ -65,27 +65,14 @@ export class EventStream {
     }
 
     private async readStream(signal: AbortSignal): Promise<void> {
-        const attempt = new AbortController();
-        const abort = (): void => attempt.abort();
-        signal.addEventListener("abort", abort);
-        const silence = setTimeout(abort, this.silenceMs).unref();
-        try {
-            const response = await this.http.openStream(PATH, "text/event-stream", attempt.signal, this.failures++);
-            if (response.statusCode !== 200) {
-                response.destroy();
-                return;
-            }
-            this.isConnected = true;
-            this.failures = 0;
-            this.callListeners();
-            const decoder = new TextDecoder();
-            for await (const chunk of response) {
-                silence.refresh();
-                if (decoder.decode(chunk as Uint8Array, { stream: true }).includes("event:")) this.callListeners();
-            }
-        } finally {
-            clearTimeout(silence);
-            signal.removeEventListener("abort", abort);
+        const response = await this.http.openStream(PATH, "text/event-stream", signal, this.silenceMs, this.failures++);
+        if (response.statusCode !== 200) {
+            response.destroy();
+            return;
         }
+        this.isConnected = true;
+        this.failures = 0;
+        this.callListeners();
+        for await (const chunk of response as AsyncIterable<Buffer>) if (chunk.includes("event:")) this.callListeners();
     }
 }

@@ -133,9 +133,9 @@ export class HttpGroup {
      * An endless response of the leader. It is closed when a request fails, because a dead host would never close it.
      * @param failures of earlier attempts: each leads to another server
      */
-    public async openStream(path: string, accept: string, signal: AbortSignal, failures = 0): Promise<IncomingMessage> {
+    public async openStream(path: string, accept: string, signal: AbortSignal, silenceMs: number, failures = 0): Promise<IncomingMessage> {
         const url = this.resolveUrl(path, this.current + failures);
-        const stream = await this.sendToLeader(url, { headers: { Accept: accept }, signal });
+        const stream = await this.sendToLeader(url, { headers: { Accept: accept }, signal }, silenceMs);
         this.streams.add(stream);
         return stream.once("close", () => this.streams.delete(stream));
     }
@@ -256,23 +256,22 @@ export class HttpGroup {
             method,
             headers: { Accept: "application/json", ...type },
             body: body === undefined ? undefined : JSON.stringify(body),
-            route: this.endpoint.route,
         };
         const { response, text } = await requestText(url, request, timeoutMs, this.sendToLeader.bind(this));
         return { status: response.statusCode ?? 0, headers: response.headers, body: parseBody(text) };
     }
 
     /** Follows redirects to the leader with the same method, body and credentials. */
-    private async sendToLeader(url: string, request: HttpRequest, redirects = 0): Promise<IncomingMessage> {
+    private async sendToLeader(url: string, request: HttpRequest, silenceMs: number, redirects = 0): Promise<IncomingMessage> {
         const { username, password = "", ca, route } = this.endpoint;
         const credential = username === undefined ? undefined : { principal: username, secret: password };
         const headers = { ...request.headers, ...authorizationHeader(credential) };
-        const response = await sendRequest(url, { ...request, headers, ca, route });
+        const response = await sendRequest(url, { ...request, headers, ca, route }, silenceMs);
         this.hasAnswered = true;
         const { location } = response.headers;
         const isRedirect = [301, 302, 307, 308].includes(response.statusCode ?? 0) && location !== undefined;
         if (!isRedirect || redirects === MAX_REDIRECTS) return response;
         response.resume();
-        return this.sendToLeader(new URL(location, url).href, request, redirects + 1);
+        return this.sendToLeader(new URL(location, url).href, request, silenceMs, redirects + 1);
     }
 }

@@ -12,7 +12,8 @@ import { parseDurationSec } from "./flagRules";
 import { type Leader, LeaderFinder, type MasterAddress } from "./leader";
 import { changeInTurn, windowsIn, withoutMachine } from "./maintenance";
 import { type MasterHealth, readMasterHealth } from "./masterHealth";
-import { type MesosRequest, type MesosResponse, type MesosTransport, NotSentError, requestMesos } from "./request";
+import { RequestError } from "../http/request";
+import { type MesosRequest, type MesosResponse, type MesosTransport, requestMesos } from "./request";
 import { readDrainLabels } from "./tasks";
 
 export type { MasterAddress, MasterHealth };
@@ -197,7 +198,7 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
             if (response instanceof Error) {
                 await this.leaders.forgetLeader(leader);
                 // The master may have carried out a change that it did not answer.
-                const isRepeatable = isRead || response instanceof NotSentError;
+                const isRepeatable = isRead || (response instanceof RequestError && !response.mayHaveArrived);
                 if (!isRepeatable) noteChange();
                 if (isRepeatable && attempts === 1) return ask();
                 throw new UnreachableError(`master ${master.name}, ${master.address}: ${response.message}`);

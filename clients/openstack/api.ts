@@ -1,9 +1,9 @@
 /** Requests to the services of an OpenStack project, with a token from Keystone. */
 import { readFileSync } from "node:fs";
-import { type Agent, request as httpRequest } from "node:http";
-import { request as httpsRequest } from "node:https";
+import type { Agent } from "node:http";
 import { UserError } from "../../common/errors";
 import { asString, isObject, type JsonObject } from "../../common/json";
+import { requestText } from "../http/request";
 import type { CloudSettings } from "./credentials";
 import { createProxyAgent, findProxy } from "./proxy";
 
@@ -53,7 +53,6 @@ interface Session {
 
 /** For one request, so that a dead service does not delay a preview for long. */
 const TIMEOUT_MS = 15_000;
-const NO_ANSWER = `no answer within ${TIMEOUT_MS / 1000} s`;
 const PAGE_SIZE = 500;
 
 /** The message in the body of an error response, in whatever object it is. */
@@ -216,68 +215,35 @@ export class CloudApi {
 
     private async send(
         url: string,
-        options: RequestOptions,
-        headers: Readonly<Record<string, string>> = {},
+        { method, body }: RequestOptions,
+        login: Readonly<Record<string, string>> = {},
     ): Promise<Response> {
+        const { verify, caFile, certFile, keyFile } = this.settings;
+        const trust = { ca: readIfSet(caFile), rejectUnauthorized: verify };
+        const type = body === undefined ? {} : { "content-type": "application/json" };
+        const headers = { accept: "application/json", ...type, ...login };
+        const request = { ...trust, cert: readIfSet(certFile), key: readIfSet(keyFile), method, headers, body: JSON.stringify(body) };
+        const exchange = async (agent?: Agent): Promise<Response> => {
+            const { response, text } = await requestText(url, { ...request, agent }, TIMEOUT_MS);
+            return { status: response.statusCode ?? 0, headers: response.headers, body: text };
+        };
         const proxy = findProxy(new URL(url), process.env);
-        if (proxy === undefined) return this.exchange(url, options, headers);
-        // A request's own time limit begins only when the proxy has connected it.
-        const connecting = new AbortController();
-        const timer = setTimeout(() => connecting.abort(), TIMEOUT_MS);
+        if (proxy === undefined) return exchange();
+        // The end of a request does not end the attempt to connect through the proxy.
+        const ended = new AbortController();
         try {
-            const tls = { ca: readIfSet(this.settings.caFile), rejectUnauthorized: this.settings.verify };
-            const agent = await createProxyAgent(proxy, new URL(url), {
-                ...tls,
-                signal: connecting.signal,
-                timeout: TIMEOUT_MS,
+            const agent = await createProxyAgent(proxy, new URL(url), { ...trust, signal: ended.signal, timeout: TIMEOUT_MS });
+            let tunnelStatus = 200;
+            agent.once("proxyConnect", ({ statusCode }: { statusCode: number }) => (tunnelStatus = statusCode));
+            const response = await exchange(agent).finally(() => {
+                if (tunnelStatus !== 200) throw new Error(`it refused the connection (${tunnelStatus})`);
             });
-            const response = await this.exchange(url, options, headers, { agent, onSocket: () => clearTimeout(timer) });
             if (response.status === 407) throw new Error("it asks for another login (407)");
             return { ...response, via: proxy.title };
         } catch (error) {
-            throw new Error(
-                `through ${proxy.title}: ${connecting.signal.aborted ? NO_ANSWER : (error as Error).message}`,
-            );
+            throw new Error(`through ${proxy.title}: ${(error as Error).message}`);
         } finally {
-            clearTimeout(timer);
+            ended.abort();
         }
-    }
-
-    private exchange(
-        url: string,
-        { method = "GET", body }: RequestOptions,
-        headers: Readonly<Record<string, string>>,
-        proxy?: { readonly agent: Agent; readonly onSocket: () => void },
-    ): Promise<Response> {
-        const { verify, caFile, certFile, keyFile } = this.settings;
-        const contentType = body === undefined ? {} : { "content-type": "application/json" };
-        const options = {
-            method,
-            agent: proxy?.agent,
-            timeout: TIMEOUT_MS,
-            headers: { accept: "application/json", ...contentType, ...headers },
-            rejectUnauthorized: verify,
-            ca: readIfSet(caFile),
-            cert: readIfSet(certFile),
-            key: readIfSet(keyFile),
-        };
-        return new Promise((resolve, reject) => {
-            const request = url.startsWith("https:") ? httpsRequest(url, options) : httpRequest(url, options);
-            request.on("response", (response) => {
-                let received = "";
-                response.setEncoding("utf8").on("data", (part: string) => (received += part));
-                response.on("error", reject);
-                response.on("end", () =>
-                    resolve({ status: response.statusCode ?? 0, headers: response.headers, body: received }),
-                );
-            });
-            request.on("socket", () => proxy?.onSocket());
-            request.on("proxyConnect", ({ statusCode }: { statusCode: number }) => {
-                if (statusCode !== 200) reject(new Error(`it refused the connection (${statusCode})`));
-            });
-            request.on("timeout", () => request.destroy(new Error(NO_ANSWER)));
-            request.on("error", reject);
-            request.end(body === undefined ? undefined : JSON.stringify(body));
-        });
     }
 }

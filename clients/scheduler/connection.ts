@@ -1,22 +1,36 @@
 /** HTTP connections to one master: a long response with the events, and short calls beside it. */
-import * as http from "node:http";
-import * as https from "node:https";
-import type { Duplex } from "node:stream";
+import { Agent as PlainAgent, type IncomingMessage } from "node:http";
+import { Agent as TlsAgent } from "node:https";
 import { authorizationHeader, type Credential } from "../credential";
+import { type HttpRequest, readBody, type RequestError, sendRequest } from "../http/request";
+import { tryTlsFirst } from "../mesos/request";
+import type { Route } from "../ssh/connection";
 import type { MesosTls } from "../tls";
 import type { Call } from "./messages";
 import { RecordIoDecoder } from "./recordIo";
-import { type MasterResponse, readResponse, RecordStream, type StreamListener } from "./recordStream";
+
+export interface MasterResponse {
+    readonly status: number;
+    readonly body: string;
+    readonly location?: string;
+}
+
+export interface StreamListener {
+    onOpened(streamId: string): void;
+    onRefused(response: MasterResponse): void;
+    onRecord(text: string): void;
+    /** Data has arrived, possibly only a part of a record. */
+    onData(): void;
+    /** Called once, for a stream that ended and for a connection that failed. */
+    onClosed(reason: string): void;
+}
 
 export interface ConnectionOptions {
     readonly credential?: Credential;
     /** @default - plain text */
     readonly tls?: MesosTls;
-    /**
-     * Opens a connection for one request, with TLS if it gets authorities. Calls then keep their order only if each is awaited.
-     * @default - one direct connection for all calls
-     */
-    readonly connect?: (address: string, port: number, ca: string | undefined) => Duplex;
+    /** @default - directly */
+    readonly route?: Route;
     /** @default 64 MiB */
     readonly maxRecordBytes?: number;
     /** Time for the answer to a call. @default 10000 */
@@ -24,40 +38,70 @@ export interface ConnectionOptions {
 }
 
 const PATH = "/api/v1/scheduler";
+const MAX_REFUSAL_BYTES = 2 ** 20;
+const CERTIFICATE_RULE = "the master's certificate must name its address, and a trusted authority must have signed it";
 
-/** Mesos handles the calls of one connection in their order. On several, a KILL could overtake its LAUNCH. */
-const SINGLE_CONNECTION = { keepAlive: true, maxSockets: 1 };
+async function readResponse(response: IncomingMessage): Promise<MasterResponse> {
+    // The status is enough for a message.
+    const body = await readBody(response, MAX_REFUSAL_BYTES).then(String, () => "");
+    return { status: response.statusCode ?? 0, body, location: response.headers.location };
+}
 
 export class MasterConnection {
-    private readonly agents: { readonly plain: http.Agent; readonly tls: https.Agent };
-    /** The protocol of the event stream, which the calls use as well. */
-    private protocol: "plain" | "tls" = "plain";
-    private readonly pendingCalls = new Set<http.ClientRequest>();
+    /** That of the event stream, which the calls use as well. */
+    private origin = "";
+    private agent: PlainAgent | undefined;
+    /** Calls are sent one by one. Side by side, a KILL could overtake its LAUNCH. */
+    private lastCall: Promise<unknown> = Promise.resolve();
+    private readonly closing = new AbortController();
 
     /** @param master `host:port` */
     public constructor(
         private readonly master: string,
         private readonly options: ConnectionOptions,
-    ) {
-        const ca = options.tls?.ca;
-        this.agents = { plain: new http.Agent(SINGLE_CONNECTION), tls: new https.Agent({ ...SINGLE_CONNECTION, ca }) };
-    }
+    ) {}
 
     /** Sends the SUBSCRIBE call. @returns a function that ends the stream; the listener is not called after that */
     public openStream(call: object, listener: StreamListener): () => void {
-        const { tls, maxRecordBytes } = this.options;
-        const open = (protocol: "plain" | "tls", onPlaintext?: () => void): RecordStream => {
-            this.protocol = protocol;
-            const request = this.createRequest({ Connection: "keep-alive" }, false);
-            const created = new RecordStream(request, listener, new RecordIoDecoder(maxRecordBytes), onPlaintext);
-            request.end(JSON.stringify(call));
-            return created;
+        const stream = new AbortController();
+        const { signal } = stream;
+        const end = (report: () => void): void => {
+            if (signal.aborted) return;
+            stream.abort();
+            report();
         };
-        const retryInPlaintext = (): void => {
-            stream = open("plain");
-        };
-        let stream = open(tls === undefined ? "plain" : "tls", tls?.mode === "offered" ? retryInPlaintext : undefined);
-        return () => stream.hangUp();
+        const close = (reason: string): void => end(() => listener.onClosed(reason));
+        void tryTlsFirst(this.master, this.options.tls, (origin) => {
+            this.origin = origin;
+            return this.post(call, { headers: { Connection: "keep-alive" }, signal });
+        }).then(
+            (response) =>
+                response.statusCode === 200
+                    ? this.readEvents(response, listener, signal, close)
+                    : readResponse(response).then((refusal) => end(() => listener.onRefused(refusal))),
+            (error: unknown) => {
+                const { message, hasBadCertificate } = error as RequestError;
+                close(hasBadCertificate ? `${message} (${CERTIFICATE_RULE})` : message);
+            },
+        );
+        return () => stream.abort();
+    }
+
+    private readEvents(response: IncomingMessage, listener: StreamListener, signal: AbortSignal, close: (reason: string) => void): void {
+        const decoder = new RecordIoDecoder(this.options.maxRecordBytes);
+        // The listener may hang up at any record.
+        const isOpen = (): boolean => !signal.aborted;
+        if (isOpen()) listener.onOpened(String(response.headers["mesos-stream-id"] ?? ""));
+        response.on("data", (data: Buffer) => {
+            if (isOpen()) listener.onData();
+            try {
+                for (const record of decoder.decodeChunk(data)) if (isOpen()) listener.onRecord(record.toString());
+            } catch (error) {
+                close(`invalid event: ${(error as Error).message}`);
+            }
+        });
+        response.on("error", ({ message }) => close(message));
+        response.on("close", () => close(decoder.isWithinRecord ? "the stream was cut within an event" : "the stream has ended"));
     }
 
     /**
@@ -65,59 +109,32 @@ export class MasterConnection {
      * @returns status 0 and the reason when there was no answer
      */
     public sendCall(streamId: string, call: Call & { readonly framework_id: unknown }): Promise<MasterResponse> {
-        const { callTimeoutMs = 10_000 } = this.options;
-        return new Promise((resolve) => {
-            const request = this.createRequest({ "Mesos-Stream-Id": streamId }, this.agents[this.protocol]);
-            request.once("socket", () => {
-                // Only now, because hundreds of large launches may be waiting for their turn.
-                request.end(JSON.stringify(call));
-                // The connection need not be a socket with time limits of its own.
-                const timer = setTimeout(
-                    () => request.destroy(new Error(`no answer within ${callTimeoutMs} ms`)),
-                    callTimeoutMs,
-                );
-                request.once("close", () => clearTimeout(timer));
-            });
-            this.pendingCalls.add(request);
-            request.on("close", () => this.pendingCalls.delete(request));
-            request.on("error", (error) => resolve({ status: 0, body: error.message }));
-            request.on("response", (response) => void readResponse(response).then(resolve));
-        });
+        const { signal } = this.closing;
+        const send = (): Promise<IncomingMessage> => {
+            signal.throwIfAborted();
+            this.agent ??= new (this.origin.startsWith("https:") ? TlsAgent : PlainAgent)({ keepAlive: true, maxSockets: 1 });
+            const request = { headers: { "Mesos-Stream-Id": streamId }, agent: this.agent, signal };
+            return this.post(call, request, this.options.callTimeoutMs ?? 10_000);
+        };
+        const answer = this.lastCall.then(send).then(readResponse, (error: unknown) => ({
+            status: 0,
+            body: signal.aborted ? "the subscription has ended" : (error as Error).message,
+        }));
+        this.lastCall = answer;
+        return answer;
     }
 
     /** Fails all unanswered calls, also those that are not sent yet. */
     public close(): void {
-        this.pendingCalls.forEach((request) => request.destroy(new Error("the subscription has ended")));
-        Object.values(this.agents).forEach((agent) => agent.destroy());
+        this.closing.abort();
+        this.agent?.destroy();
     }
 
-    private createRequest(headers: http.OutgoingHttpHeaders, agent: http.Agent | false): http.ClientRequest {
-        const { credential, tls, connect } = this.options;
-        const colon = this.master.lastIndexOf(":");
-        const host = this.master.slice(0, colon).replace(/^\[|\]$/g, "");
-        const port = Number(this.master.slice(colon + 1));
-        const options: https.RequestOptions = {
-            host,
-            port,
-            method: "POST",
-            path: PATH,
-            agent: connect === undefined ? agent : undefined,
-            createConnection: connect && (() => connect(host, port, this.protocol === "tls" ? tls?.ca : undefined)),
-            ca: tls?.ca,
-            headers: {
-                "Content-Type": "application/json",
-                Accept: "application/json",
-                ...authorizationHeader(credential),
-                ...headers,
-            },
-        };
-        const request = this.protocol === "tls" ? https.request(options) : http.request(options);
-        // No agent looks after such a connection once its response has ended.
-        if (connect !== undefined)
-            request.once("socket", (socket) => {
-                socket.on("error", () => undefined);
-                request.once("close", () => socket.destroy());
-            });
-        return request;
+    private post(call: object, request: HttpRequest, silenceMs?: number): Promise<IncomingMessage> {
+        const { credential, tls, route } = this.options;
+        const json = "application/json";
+        const headers = { "Content-Type": json, Accept: json, ...authorizationHeader(credential), ...request.headers };
+        const body = JSON.stringify(call);
+        return sendRequest(`${this.origin}${PATH}`, { ...request, method: "POST", headers, body, ca: tls?.ca, route }, silenceMs);
     }
 }

@@ -32,7 +32,7 @@ export type TestResult =
     | { readonly kind: "untested"; readonly reason: string }
     | { readonly kind: "failed"; readonly reason: string; readonly frameworkId: string; readonly taskId: string };
 
-export type TestConnection = Pick<SchedulerOptions, "masters" | "credential" | "tls" | "connect">;
+export type TestConnection = Pick<SchedulerOptions, "masters" | "credential" | "tls" | "route">;
 
 class TestFramework implements SchedulerHandler {
     private readonly scheduler: Scheduler;

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { authorizationHeader, type Credential } from "../../clients/credential";
 import { readDiscoveryReport } from "../../clients/discoveryReport";
-import { sendRequest, readText } from "../../clients/http/request";
+import { requestText } from "../../clients/http/request";
 import { requestMesos } from "../../clients/mesos/request";
 import { probeClient } from "../../clients/probe";
 import { schedulerClient } from "../../clients/schedulerHealth";
@@ -21,9 +21,8 @@ const readCredential = ({ user, passwordFile }: Login): Credential => ({
 
 async function getJson(url: string, credential: Credential | undefined, ca: string | undefined): Promise<unknown> {
     const headers = { Accept: "application/json", ...authorizationHeader(credential) };
-    const answer = await sendRequest(url, { headers, ca, signal: AbortSignal.timeout(TIMEOUT_MS) });
-    const text = await readText(answer);
-    if (answer.statusCode !== 200) throw new Error(`HTTP ${answer.statusCode ?? 0}`);
+    const { response, text } = await requestText(url, { headers, ca }, TIMEOUT_MS);
+    if (response.statusCode !== 200) throw new Error(`HTTP ${response.statusCode ?? 0}`);
     return JSON.parse(text);
 }
 

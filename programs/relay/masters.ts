@@ -1,9 +1,9 @@
 /** Requests to the masters' scheduler API, with the framework's credential. */
 import { readFileSync } from "node:fs";
-import * as http from "node:http";
-import * as https from "node:https";
+import type { IncomingMessage } from "node:http";
 import { authorizationHeader } from "../../clients/credential";
-import { indicatesPlaintext } from "../../clients/tls";
+import { type HttpRequest, sendRequest } from "../../clients/http/request";
+import { joinHostPort, tryTlsFirst } from "../../clients/mesos/request";
 import { messageOf } from "../service/process";
 import type { RelayFile } from "./settings";
 
@@ -19,42 +19,23 @@ const REASONS: Readonly<Record<number, string>> = {
 };
 
 export interface Master {
-    readonly address: string;
-    readonly port: number;
-    readonly usesTls: boolean;
+    /** `host:port` */
+    readonly name: string;
+    /** Its URL without a path, with the protocol that it speaks. */
+    readonly origin: string;
 }
-
-interface RequestOptions {
-    readonly method: "GET" | "POST";
-    readonly headers?: http.OutgoingHttpHeaders;
-    /** The request fails when the master is silent for this time. */
-    readonly silenceMs: number;
-}
-
-/** Unlike `once`, this keeps listening for errors, which can also follow the response. */
-export const awaitResponse = (request: http.ClientRequest): Promise<http.IncomingMessage> =>
-    new Promise((resolve, reject) => request.on("response", resolve).on("error", reject));
 
 export class Masters {
-    private readonly plainAgent = new http.Agent();
-    private readonly tlsAgent: https.Agent;
+    private readonly ca: Buffer | undefined;
     private search: Promise<Master> | undefined;
 
     public constructor(private readonly settings: RelayFile) {
-        this.tlsAgent = new https.Agent({ ca: settings.tls && readFileSync(settings.tls.caFile) });
+        this.ca = settings.tls && readFileSync(settings.tls.caFile);
     }
 
-    public createRequest(master: Master, { method, headers, silenceMs }: RequestOptions): http.ClientRequest {
-        const request = (master.usesTls ? https : http).request({
-            host: master.address,
-            port: master.port,
-            method,
-            path: SCHEDULER_PATH,
-            headers: { ...headers, ...authorizationHeader(this.settings.credential), Connection: "keep-alive" },
-            agent: master.usesTls ? this.tlsAgent : this.plainAgent,
-            timeout: silenceMs,
-        });
-        return request.on("timeout", () => request.destroy(new Error(`no answer within ${silenceMs / 1000} s`)));
+    public send(origin: string, request: HttpRequest, silenceMs: number): Promise<IncomingMessage> {
+        const headers = { ...request.headers, ...authorizationHeader(this.settings.credential), Connection: "keep-alive" };
+        return sendRequest(`${origin}${SCHEDULER_PATH}`, { ...request, headers, ca: this.ca }, silenceMs);
     }
 
     /**
@@ -62,8 +43,7 @@ export class Masters {
      * @throws {Error} with each master's reason, if no leader accepts the credential
      */
     public findLeader(): Promise<Master> {
-        const { masters, tls } = this.settings;
-        this.search ??= Promise.any(masters.map((master) => this.probe({ ...master, usesTls: tls !== undefined })))
+        this.search ??= Promise.any(this.settings.masters.map((master) => this.probe(joinHostPort(master))))
             .catch((error: unknown) => {
                 const reasons = (error as AggregateError).errors.map(messageOf);
                 throw new Error(`no master is available: ${reasons.join("; ")}`);
@@ -72,18 +52,14 @@ export class Masters {
         return this.search;
     }
 
-    private async probe(master: Master): Promise<Master> {
-        let reason: string;
-        try {
-            const request = this.createRequest(master, { method: "GET", silenceMs: PROBE_TIMEOUT_MS });
-            const { statusCode = 0 } = (await awaitResponse(request.end())).resume();
-            if (statusCode === LEADER_STATUS) return master;
-            reason = REASONS[statusCode] ?? `answers ${statusCode}`;
-        } catch (error) {
-            if (master.usesTls && this.settings.tls?.mode === "offered" && indicatesPlaintext(error as Error))
-                return this.probe({ ...master, usesTls: false });
-            reason = `cannot be reached (${messageOf(error)})`;
-        }
-        throw new Error(`${master.address}:${master.port} ${reason}`);
+    private async probe(name: string): Promise<Master> {
+        const { origin, status } = await tryTlsFirst(name, this.settings.tls, async (tried) => ({
+            origin: tried,
+            status: (await this.send(tried, {}, PROBE_TIMEOUT_MS)).resume().statusCode ?? 0,
+        })).catch((error: unknown) => {
+            throw new Error(`${name} cannot be reached (${messageOf(error)})`);
+        });
+        if (status === LEADER_STATUS) return { name, origin };
+        throw new Error(`${name} ${REASONS[status] ?? `answers ${status}`}`);
     }
 }

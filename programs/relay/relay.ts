@@ -14,7 +14,7 @@ import { pipeline } from "node:stream/promises";
 import { DEFAULT_LIMITS, limitConnections } from "../service/connectionLimits";
 import { messageOf } from "../service/process";
 import { checkClient } from "./localUser";
-import { awaitResponse, type Master, Masters, SCHEDULER_PATH } from "./masters";
+import { type Master, Masters, SCHEDULER_PATH } from "./masters";
 import type { RelayFile } from "./settings";
 
 const STREAM_ID = "mesos-stream-id";
@@ -82,15 +82,15 @@ class Relay {
         const master = streamId === undefined ? await this.masters.findLeader() : this.subscriptions.get(streamId);
         if (master === undefined) throw new Error("the subscription has ended; subscribe again");
         if (request.socket.destroyed) return;
-        const headers = pickHeaders(request.headers);
-        const call = this.masters.createRequest(master, { method: "POST", headers, silenceMs: SILENCE_MS });
-        response.once("close", () => call.destroy());
-        const answer = await awaitResponse(request.pipe(call));
+        const gone = new AbortController();
+        response.once("close", () => gone.abort());
+        const call = { method: "POST", headers: pickHeaders(request.headers), body: request, signal: gone.signal };
+        const answer = await this.masters.send(master.origin, call, SILENCE_MS);
         // The framework would follow the redirect without a login.
-        if (answer.statusCode === 307) throw new Error(`${master.address} no longer leads; subscribe again`);
+        if (answer.statusCode === 307) throw new Error(`${master.name} no longer leads; subscribe again`);
         const newStreamId = answer.headers[STREAM_ID]?.toString();
         if (newStreamId !== undefined) {
-            this.log(`passed a subscription on to ${master.address}:${master.port}`);
+            this.log(`passed a subscription on to ${master.name}`);
             this.lastFailure = "";
             this.subscriptions.set(newStreamId, master);
             response.once("close", () => this.subscriptions.delete(newStreamId));

@@ -4,7 +4,6 @@ import { imageFaults } from "../../clients/mesos/imageFaults";
 import { MastersList } from "../../clients/scheduler/masters";
 import { LEAST_RESOURCES, runTestTask, type TestConnection, type TestResult } from "../../clients/scheduler/testTask";
 import { routeOf } from "../../clients/ssh/connection";
-import { dialPort, startTls } from "../../clients/ssh/dial";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { firstLine, HostError, HostUnreachableError } from "../../common/errors";
@@ -111,10 +110,7 @@ export class AgentTester {
             masters: new MastersList([`${leader.address}:${leader.port}`]),
             credential: { principal, secret: config.testSecret ?? "" },
             tls: resolveMastersTls(config),
-            connect(address, port, ca) {
-                const stream = dialPort(address, port, routeOf(config.connection));
-                return ca === undefined ? stream : startTls(stream, address, { ca });
-            },
+            route: routeOf(config.connection),
         };
         const taskTimeoutSec = config.rollout.healthTimeoutSec;
         return runTestTask(connection, {

@@ -1,6 +1,6 @@
 /** The test task of a rollout, on agents that can run tasks and on one that has only registered. */
-import { connect, type Socket } from "node:net";
-import { Duplex } from "node:stream";
+import { subscribe } from "node:diagnostics_channel";
+import type { Socket } from "node:net";
 import { MastersList } from "../../clients/scheduler";
 import { runTestTask, type TestTask } from "../../clients/scheduler/testTask";
 import { eventually } from "../e2e/support/steps";
@@ -9,6 +9,9 @@ import { Cluster, CREDENTIAL, type Server } from "./cluster";
 const cluster = new Cluster();
 let master: Server;
 let healthy: Server;
+/** Those of the scheduler: `fetch` publishes nothing on this channel. */
+const sockets: Socket[] = [];
+subscribe("http.client.response.finish", (message) => sockets.push((message as { response: { socket: Socket } }).response.socket));
 
 beforeAll(async () => {
     master = await cluster.startMaster();
@@ -18,18 +21,9 @@ afterAll(() => cluster.remove());
 
 async function testAgent(server: Server, changes: Partial<TestTask> = {}, credential = CREDENTIAL) {
     const agent = (await (await fetch(`http://${server.address}/state`)).json()) as TestTask["agent"];
-    const sockets: Socket[] = [];
+    sockets.length = 0;
     const result = await runTestTask(
-        {
-            masters: new MastersList([master.address]),
-            credential,
-            // Like a tunnel through a bastion, it is no socket.
-            connect(host, port) {
-                const socket = connect({ host, port });
-                sockets.push(socket);
-                return Duplex.from({ readable: socket, writable: socket });
-            },
-        },
+        { masters: new MastersList([master.address]), credential },
         { agent, roles: ["a", "b"], user: "root", offerTimeoutSec: 30, taskTimeoutSec: 60, ...changes },
     );
     expect(await (await fetch(`http://${master.address}/frameworks`)).json()).toMatchObject({ frameworks: [] });

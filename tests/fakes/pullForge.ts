@@ -76,12 +76,16 @@ export class PullForge {
     public pipelines: FakePipeline[] = [];
     /** The head pipeline of each merge request, by its number. */
     public heads = new Map<number, FakePipeline>();
+    /** Replaces the next answer. */
+    public nextRefusal: Response | undefined;
     private server: Server | undefined;
 
     public async start(host = "127.0.0.1"): Promise<string> {
         const routes = createRoutes().all("*", async (c) => {
             const [status, body] = await this.answer(c);
-            return answer("application/json", JSON.stringify(body), status);
+            const refusal = this.nextRefusal;
+            this.nextRefusal = undefined;
+            return refusal ?? answer("application/json", JSON.stringify(body), status);
         });
         this.server = await startHttpServer({ host, port: 0 }, routes);
         return `http://${host}:${(this.server.address() as AddressInfo).port}`;

@@ -1,11 +1,14 @@
+import type { AddressInfo } from "node:net";
 import { connectToGithub, send } from "../../../clients/forge/request";
+import { startHttpServer } from "../../../programs/service/httpServer";
+import { createRoutes } from "../../../programs/service/routes";
 
 const DATE = "Tue, 01 Dec 2026 12:00:00 GMT";
 const inSeconds = (seconds: number): string => String(Date.parse(DATE) / 1000 + seconds);
 let waitsSec: number[];
 
 /** Sends a request that is refused so many times. Our clock is years behind the server's. */
-function request(
+async function request(
     method: string,
     status: number,
     headers: Record<string, string>,
@@ -13,14 +16,15 @@ function request(
     refusals = 1,
 ): Promise<unknown> {
     waitsSec = [];
-    jest.spyOn(globalThis, "fetch").mockImplementation(() => {
+    const routes = createRoutes().all("/", () => {
         const refusal = new Response(body, { status, headers: { date: DATE, ...headers } });
-        return Promise.resolve(waitsSec.length < refusals ? refusal : new Response("7"));
+        return waitsSec.length < refusals ? refusal : new Response("7");
     });
     const clock = { now: () => 0, sleep: (ms: number) => Promise.resolve(void waitsSec.push(ms / 1000)) };
-    return send(connectToGithub({ url: "https://forge.example.org", token: "t", clock }), method, "/");
+    const server = await startHttpServer({ host: "127.0.0.1", port: 0 }, routes);
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    return send(connectToGithub({ url, token: "t", clock }), method, "/").finally(() => server.close());
 }
-afterEach(() => jest.restoreAllMocks());
 
 test.each<[number, Record<string, string>, string, number]>([
     [429, { "retry-after": "30" }, "", 30],

@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
-import { RECEIVED_CHANNEL } from "../../../clients/http/body";
+import { RECEIVED_CHANNEL } from "../../../clients/http/request";
 import { requestText } from "../../../clients/http/request";
 import { HttpMesosClient } from "../../../clients/mesos/client";
 import { requestMesos } from "../../../clients/mesos/request";

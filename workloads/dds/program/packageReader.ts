@@ -1,6 +1,7 @@
 /** Reads the worker packages of declared sessions, again whenever they change. */
 import { readFileSync, statSync } from "node:fs";
 import { dirname } from "node:path";
+import { followRedirects, readBody } from "../../../clients/http/request";
 import { sha256Of } from "../../../programs/service/files";
 import type { SessionSpec } from "./settings";
 import { addSettings, BadPackage, type Session, sessionOf } from "./workerPackage";
@@ -86,17 +87,11 @@ export class PackageReader {
 }
 
 async function downloadPackage(url: string): Promise<Buffer> {
-    const answer = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) }).catch((error: unknown) => {
-        throw new BadPackage(`download failed: ${String((error as Error).cause ?? error)}`);
-    });
-    if (!answer.ok) {
-        throw new BadPackage(`download failed: the server answers ${answer.status}`);
+    try {
+        const answer = await followRedirects(url, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+        if (answer.statusCode === 200) return await readBody(answer, MAX_BYTES);
+        throw new Error(`the server answers ${answer.resume().statusCode}`);
+    } catch (error) {
+        throw new BadPackage(`download failed: ${(error as Error).message}`);
     }
-    const data = Buffer.from(await answer.arrayBuffer());
-    if (data.length > MAX_BYTES) {
-        throw new BadPackage(
-            `${data.length} bytes are too large for a worker package; at most ${MAX_BYTES} are allowed`,
-        );
-    }
-    return data;
 }

@@ -374,7 +374,7 @@ describe("a lost subscription is renewed with the same id after", () => {
         const sent = call === "ACCEPT" ? made.acceptOffers(offers, []) : made.declineOffers(offers, 5);
         await expect(sent).rejects.toMatchObject({ status: 0, call });
         await heard.until(({ subscribed }) => subscribed.length === 2);
-        expect(heard.disconnected).toEqual([`${master.address} did not answer ${call}: no answer within 100 ms`]);
+        expect(heard.disconnected).toEqual([`${master.address} did not answer ${call}: no answer within 0.1 s`]);
     });
 
     test("a change of the leader, without offers for suppressed roles", async () => {

@@ -191,15 +191,14 @@ test("a forge that limits the rate gets no request until its time is over, and b
     forge.pulls = [pullOf(1)];
     await advance();
     begin("r1");
-    const refusal = new Response("", { status: 403, headers: { "retry-after": "600" } });
-    const requests = jest.spyOn(globalThis, "fetch").mockResolvedValueOnce(refusal);
+    const earlier = forge.requests.length;
+    forge.nextRefusal = new Response("", { status: 403, headers: { "retry-after": "600" } });
     expect(await advance()).toEqual(["r1"]);
     end("r1", "passed");
     await advance(599);
-    expect(requests).toHaveBeenCalledTimes(1);
+    expect(forge.requests).toHaveLength(earlier + 1);
     expect(checker.troubles).toEqual([expect.stringContaining("try again in 600 s")]);
     expect(checker.token.isRefused).toBe(false);
-    requests.mockRestore();
     await advance(1);
     expect(forge.statusOf(commitOf(1))?.["state"]).toBe("success");
     expect(checker.troubles).toEqual([]);

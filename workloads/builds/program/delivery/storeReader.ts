@@ -27,23 +27,15 @@ export class StoreReader {
     private async read<T>(path: string, take: (response: IncomingMessage) => Promise<T>, ifMissing?: T): Promise<T> {
         this.signal.throwIfAborted();
         const url = `${this.url.replace(/\/$/, "")}/store/${encodeUrlPath(path)}`;
-        const request = new AbortController();
-        const abort = (): void => request.abort();
-        const timer = setTimeout(abort, SILENCE_MS);
-        this.signal.addEventListener("abort", abort);
         try {
-            const response = await sendRequest(url, { headers: {}, signal: request.signal });
-            clearTimeout(timer);
-            if (response.statusCode === 200) return await take(response.setTimeout(SILENCE_MS, abort));
+            const response = await sendRequest(url, { signal: this.signal }, SILENCE_MS);
+            if (response.statusCode === 200) return await take(response);
             response.destroy();
             if (response.statusCode === 404 && ifMissing !== undefined) return ifMissing;
             throw new Error(`status ${response.statusCode}`);
         } catch (error) {
             const reason = error instanceof z.ZodError ? z.prettifyError(error) : messageOf(error);
             throw new Error(`cannot read ${url}: ${reason}`, { cause: error });
-        } finally {
-            clearTimeout(timer);
-            this.signal.removeEventListener("abort", abort);
         }
     }
 

@@ -16,14 +16,7 @@ export class NotYet extends Error {}
 
 async function download(url: string, file: string): Promise<void> {
     const { text } = await requestText(url.replace(/tar\.gz$/, "sha256"), { headers: {} }, SILENCE_MS);
-    const silence = new AbortController();
-    const timer = setTimeout(() => silence.abort(), SILENCE_MS).unref();
-    const response = await sendRequest(url, { headers: {}, signal: silence.signal });
-    await pipeline(
-        response.on("data", () => timer.refresh()),
-        createWriteStream(`${file}.part`),
-    );
-    clearTimeout(timer);
+    await pipeline(await sendRequest(url, {}, SILENCE_MS), createWriteStream(`${file}.part`));
     if (!text.startsWith(await sha256OfFile(`${file}.part`)))
         throw new Error(`${url} does not have its published digest`);
     await flush(`${file}.part`);
