@@ -3,7 +3,7 @@
  * its kind; wrappers that APIs and tools put around definitions are removed.
  */
 import { isObject, type Json, type JsonObject, objectsIn } from "../common/json";
-import { findJsonFault } from "../common/source/jsonSyntax";
+import { findJsonFault } from "../common/source/syntax";
 import { readPlainJson } from "../common/source/plainJson";
 import type { Position } from "../common/source/positions";
 import { normalizeText, type SourceFault } from "../common/source/text";

@@ -1,10 +1,9 @@
 /** Finds and reads the files of apps and jobs. A definition that is overlooked is removed from its server, so none is skipped silently. */
-import { readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { readdirSync, realpathSync, statSync } from "node:fs";
 import { basename, extname, join, resolve } from "node:path";
 import type { SourceFile } from "../definitions/files";
 import { type Issue, makeIssue } from "../common/issue";
-import { findSizeFault } from "../common/source/sourceFile";
-import { decodeText } from "../common/source/text";
+import { readSourceText } from "../common/source/sourceFile";
 
 export interface FolderContents {
     readonly files: SourceFile[];
@@ -37,25 +36,13 @@ function skipFile(path: string, reason: string, { warnings }: FolderContents): v
     warnings.push(fileIssue("FILE_SKIPPED", path, `is not read: ${reason}`, fix));
 }
 
-function addFile(path: string, realPath: string, { files, issues, warnings }: FolderContents): void {
-    const sizeFault = findSizeFault(realPath);
-    if (sizeFault !== undefined) {
-        issues.push(fileIssue("FILE_SIZE", path, sizeFault.message, sizeFault.fix));
-        return;
+function addFile(path: string, realPath: string, { files, issues }: FolderContents): void {
+    const text = readSourceText(realPath);
+    if (typeof text === "string") files.push({ path, text });
+    else {
+        const code = text.kind === "size" ? "FILE_SIZE" : "FILE_ENCODING";
+        issues.push({ ...fileIssue(code, path, text.message, text.fix), line: text.line });
     }
-    const bytes = readFileSync(realPath);
-    const text = decodeText(bytes);
-    if (typeof text === "string") {
-        files.push({ path, text });
-        return;
-    }
-    const issue = { ...fileIssue("FILE_ENCODING", path, text.message, text.fix), line: text.line };
-    if (bytes.includes(0)) {
-        issues.push(issue);
-        return;
-    }
-    files.push({ path, text: bytes.toString("utf8") });
-    warnings.push({ ...issue, message: `${issue.message}: its other characters are replaced by U+FFFD` });
 }
 
 /** @param parents real paths of the folders around it, so that a link to one of them is not followed */

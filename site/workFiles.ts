@@ -4,7 +4,7 @@ import type { SourceFile } from "../definitions/files";
 import { type Issue, type IssueDetails, makeIssue } from "../common/issue";
 import { asObject, isObject, type Json, type JsonObject } from "../common/json";
 import { suggestName } from "../common/nearest";
-import { findJsonFault } from "../common/source/jsonSyntax";
+import { findJsonFault } from "../common/source/syntax";
 import { type Key, locateIssues, type SourcePlace } from "../common/source/positions";
 import { normalizeText } from "../common/source/text";
 import { YamlReader } from "../common/source/yamlReader";

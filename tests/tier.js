@@ -2,7 +2,7 @@
 const { join } = require("node:path");
 
 /** Libraries that come only as ES modules, which Jest cannot load as they are. */
-const ES_MODULES = "p-limit|unbash|yocto-queue";
+const ES_MODULES = "jsonc-parser|p-limit|unbash|yocto-queue";
 
 const transform = {
     "\\.(j2|py|sh)$": "<rootDir>/tests/j2-transform.js",

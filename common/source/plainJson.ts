@@ -1,10 +1,11 @@
 /** Most JSON files have nothing that `YamlReader` would remark on, and `JSON.parse` reads them many times as fast. */
 import type { Json } from "../json";
-import { findPastedCommand } from "./pastedText";
+import { findPastedCommand } from "./slips";
+import { MAX_DEPTH } from "./syntax";
 
 const removeSpaces = (text: string): string => text.replace(/\s+/g, "");
 
-/** @returns undefined if the text may have a fault, a repeated key, an unusual number or pasted characters */
+/** @returns undefined if the text may have a fault, a repeated key, an unusual number, pasted characters or too many levels */
 export function readPlainJson(text: string): Json | undefined {
     if (!/^\s*[[{]/.test(text) || /[^\t\n -~]/.test(text)) return undefined;
     const written: string[] = [];
@@ -14,8 +15,9 @@ export function readPlainJson(text: string): Json | undefined {
     };
     try {
         const value = JSON.parse(text) as Json;
-        const isUnchanged = removeSpaces(JSON.stringify(value, noteText)) === removeSpaces(text);
-        return isUnchanged && findPastedCommand(written.join("\n")) === undefined ? value : undefined;
+        const indented = JSON.stringify(value, noteText, 1);
+        const isPlain = removeSpaces(indented) === removeSpaces(text) && !indented.includes(" ".repeat(MAX_DEPTH));
+        return isPlain && findPastedCommand(written.join("\n")) === undefined ? value : undefined;
     } catch {
         return undefined;
     }

@@ -1,8 +1,7 @@
 /** Entries that are valid YAML, but probably do not say what was meant. */
 import { isScalar, type ParsedNode, type Scalar } from "yaml";
 import { isObject } from "../json";
-import { findPastedCommand, findPastedValue } from "./pastedText";
-import type { Cause } from "./text";
+import { type Cause, lineAt } from "./text";
 
 export const QUOTE = "put the text in quotation marks";
 /** The fix for a number or a truth value that was meant as text. */
@@ -11,6 +10,42 @@ export const QUOTE_VALUE = "put it in quotation marks";
 /** Fields of stack files, apps, pods and jobs that a shell or a program gets. */
 export const isCommandField = (field: string): boolean =>
     /^(cmd|command|shell|script|undo|update|args|argv)$/.test(field);
+
+type Sign = readonly [pattern: RegExp, message: string, fix: string];
+
+/** No message quotes the text, which may be secret. */
+function findSign(signs: readonly Sign[], text: string): Cause | undefined {
+    const [pattern, message = "", fix = ""] = signs.find(([one]) => one.test(text)) ?? [];
+    return pattern && { line: lineAt(text, text.search(pattern)), message, fix };
+}
+
+const invisible: Sign = [
+    /[\u00A0\u00AD\u2000-\u200B\u200E\u200F\u202A-\u202F\u2060\u3000\uFEFF]/,
+    "the text has a non-breaking space, or an invisible character such as a zero-width space",
+    "delete the text and type it again",
+];
+const typographicQuotes = (pattern: RegExp): Sign => [
+    pattern,
+    "the text has typographic quotation marks, which are ordinary characters here",
+    `replace them by " or '`,
+];
+const unquotedSigns = [invisible, typographicQuotes(/^[“”„‘’‚«»]/)];
+
+const commandSigns: readonly Sign[] = [
+    [/\r/, "the script has Windows line ends (CRLF)", "save it with LF, e.g. with dos2unix"],
+    invisible,
+    [/^(<{7}|>{7})( |$)/m, "the file has a merge conflict", "resolve it, and remove its markers"],
+    [/^(```|~~~)/m, "this line is Markdown", "remove the lines with ```"],
+    [/^(\$|[\w.-]+@[\w.-]+:\S*[$#]|\[[\w.-]+@[^\]\n]+\][$#])( |$)/m, "this line begins with a shell's prompt", "remove it"],
+    // An apostrophe within a word is prose.
+    typographicQuotes(/[“”„‘]/),
+    [/(?<=^|\s)[–—−][\w-]/, "an option begins with a typographic dash", "replace it by - or --"],
+    [/&amp;&amp;| &[gl]t; |=&quot;/, "the text has an escape of HTML, such as &quot;", "write the character itself"],
+];
+
+/** What a shell would not read as it was meant. Comments may hold any characters. */
+export const findPastedCommand = (script: string): Cause | undefined =>
+    findSign(commandSigns, script.replace(/^[ \t]*#[^\r\n]*/gm, ""));
 
 /** `line` counts from the line in which the value begins. */
 function findLostText(text: string, node: Scalar.Parsed, field: string): Cause | undefined {
@@ -37,11 +72,11 @@ export function findSlip(text: string, node: Scalar.Parsed, field: string): Caus
     const written = isBlock ? `\n${node.source}` : text.slice(node.range[0], node.range[1]);
     const lost = findLostText(text, node, field);
     if (lost !== undefined || field === "description") return lost;
-    if (!isCommandField(field)) return findPastedValue(written, node.type !== "PLAIN");
+    if (!isCommandField(field)) return findSign(node.type === "PLAIN" ? unquotedSigns : [invisible], written);
     const pasted = findPastedCommand(isBlock || node.type === "PLAIN" ? written : written.slice(1, -1));
     if (pasted !== undefined || node.type !== "QUOTE_DOUBLE") return pasted;
     // Programs that write JSON escape pasted characters too. Between a shell's words, these are never meant.
-    const escaped = findPastedValue(node.source.replace(/"[^"]*"|'[^']*'|^[ \t]*#.*/gm, ""), true);
+    const escaped = findSign([invisible], node.source.replace(/"[^"]*"|'[^']*'|^[ \t]*#.*/gm, ""));
     return escaped && { ...escaped, line: 1 };
 }
 

@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { UserError } from "../errors";
 import { isObject, type JsonObject } from "../json";
-import { findJsonFault } from "./jsonSyntax";
+import { findJsonFault } from "./syntax";
 import { decodeText, normalizeText, type SourceFault } from "./text";
 import { YamlReader } from "./yamlReader";
 
@@ -20,7 +20,7 @@ export function findSizeFault(path: string): SourceFault | undefined {
     };
 }
 
-/** The text of a file, with its byte order mark and line ends. */
+/** The text of a file, with its own line ends. */
 export const readSourceText = (path: string): string | SourceFault =>
     findSizeFault(path) ?? decodeText(readFileSync(path));
 
@@ -31,15 +31,13 @@ export function makeFileError(path: string, verdict: string, { line, message, fi
 }
 
 /**
- * The text of a file, as `normalizeText` returns it. Bytes that are not UTF-8, as in a comment in Latin-1, are replaced.
+ * The text of a file, as `normalizeText` returns it.
  * @throws {UserError} if the file is too large, or is not text
  */
 export function readSourceFile(path: string): string {
     const text = readSourceText(path);
-    if (typeof text === "string") return normalizeText(text);
-    const replaced = text.kind === "encoding" ? readFileSync(path, "utf8") : undefined;
-    if (replaced === undefined || replaced.includes("\0")) throw makeFileError(path, "cannot be read", text);
-    return normalizeText(replaced);
+    if (typeof text !== "string") throw makeFileError(path, "cannot be read", text);
+    return normalizeText(text);
 }
 
 /**

@@ -1,5 +1,4 @@
 /** The text of files that people write, and faults in it. */
-import { isUtf8 } from "node:buffer";
 
 /** Why a file cannot be read. */
 export interface SourceFault {
@@ -26,25 +25,20 @@ export const normalizeText = (text: string): string => text.replace(/^\uFEFF/, "
 
 const utf16Marks: Readonly<Record<string, string>> = { fffe: "utf-16le", feff: "utf-16be" };
 
-/** Decodes UTF-8, or UTF-16 with a byte order mark, as Pulumi does. No other encoding can be recognised with certainty. */
+/** Decodes UTF-8, or UTF-16 with a byte order mark, as Pulumi does. NUL is no text: the file is binary, or damaged. */
 export function decodeText(bytes: Buffer): string | SourceFault {
     const encoding = utf16Marks[bytes.toString("hex", 0, 2)] ?? "utf-8";
-    const fault = { kind: "encoding", message: "the file is not UTF-8" } as const;
     try {
-        const text = new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(bytes);
-        const zero = text.indexOf("\0");
-        if (zero < 0) return text;
-        return {
-            ...fault,
-            line: lineAt(text, zero),
-            fix: "it has NUL bytes: save it as UTF-8, or restore it if it is damaged",
-        };
+        const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
+        if (!text.includes("\0")) return text;
     } catch {
-        const lines = bytes.toString("latin1").split("\n");
-        return {
-            ...fault,
-            line: lines.findIndex((line) => !isUtf8(Buffer.from(line, "latin1"))) + 1,
-            fix: "save it as UTF-8, or convert it, e.g. with iconv -f windows-1252 -t utf-8",
-        };
+        // The error has no position.
     }
+    const replaced = new TextDecoder(encoding).decode(bytes);
+    return {
+        kind: "encoding",
+        line: lineAt(replaced, replaced.search(/[\0\uFFFD]/)),
+        message: "the file is not UTF-8 text",
+        fix: "save it as UTF-8, e.g. with iconv -f windows-1252 -t utf-8, or restore it if it is damaged",
+    };
 }

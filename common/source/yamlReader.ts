@@ -17,12 +17,10 @@ import {
 } from "yaml";
 import { isObject, type Json } from "../json";
 import { suggestName } from "../nearest";
-import { findForeignLine } from "./pastedText";
 import { type Key, type Position, Positions } from "./positions";
 import { findNumberText, findSlip, QUOTE } from "./slips";
+import { depthFault, findYamlFault, MAX_DEPTH, syntaxFault } from "./syntax";
 import type { Cause, SourceFault } from "./text";
-import { findUnquotedText } from "./unquotedText";
-import { explainYamlErrors, syntaxFault } from "./yamlSyntax";
 
 /** Stops aliases of aliases before they exhaust the memory. Pulumi gives up earlier. */
 const MAX_REPEATED_VALUES = 2_000_000;
@@ -51,21 +49,17 @@ export class YamlReader {
     public constructor(protected readonly text: string) {}
 
     public parse(): Document.Parsed[] {
-        const options = { lineCounter: this.lines, uniqueKeys: false, prettyErrors: false, keepSourceTokens: true };
+        const options = { lineCounter: this.lines, uniqueKeys: false, prettyErrors: false };
         return [...parseAllDocuments(this.text, options)];
     }
 
     /** @returns null for an empty document. The result is incomplete if there are {@link faults}. */
     public readDocument(document: Document.Parsed): Json {
-        const faults = explainYamlErrors(this.text, document);
-        this.faults.push(...faults);
+        const fault = findYamlFault(this.text, document);
         this.anchors.clear();
-        if (faults.length > 0) return null;
-        const value = this.readNode(document.contents, []);
-        // To YAML, most other files are one long text, and numbered lines are a map.
-        const foreign = typeof value === "string" || /^ *1\s/.test(this.text) ? findForeignLine(this.text) : undefined;
-        if (foreign !== undefined) this.faults.push({ kind: "syntax", ...foreign });
-        return value;
+        if (fault === undefined) return this.readNode(document.contents, []);
+        this.faults.push(fault);
+        return null;
     }
 
     public lineOf(node: ParsedNode): number {
@@ -130,13 +124,8 @@ export class YamlReader {
         const name = node.source;
         if (this.unknownAnchors.has(name)) return null;
         this.unknownAnchors.add(name);
-        const similar = suggestName(name, this.anchors.keys());
-        const unquoted = similar === undefined ? findUnquotedText(`*${name}`) : undefined;
-        return this.refuse(
-            node,
-            unquoted?.message ?? "* refers to an anchor, but no value before this one has that anchor",
-            similar ?? unquoted?.fix ?? `define it first, or ${QUOTE}`,
-        );
+        const fix = suggestName(name, this.anchors.keys()) ?? `define it first, or ${QUOTE}`;
+        return this.refuse(node, "* refers to an anchor, but no value before this one has that anchor", fix);
     }
 
     /**
@@ -159,6 +148,10 @@ export class YamlReader {
     }
 
     private readCollection(node: YAMLMap.Parsed | YAMLSeq.Parsed, path: readonly Key[]): Json {
+        if (path.length >= MAX_DEPTH) {
+            if (this.faults.length === 0) this.faults.push(depthFault(this.lineOf(node)));
+            return null;
+        }
         if (isMap(node)) return this.readMap(node, path);
         const list = node.items.map((item, index) => this.readNode(item, [...path, index]));
         const entries = new Map<string, Position>();
@@ -187,7 +180,6 @@ export class YamlReader {
         const values = new Map<string, Json>();
         const entries = new Map<string, Position>();
         const ownLines = new Map<string, number>();
-        let emptyLine = 0;
         for (const { key, value } of node.items) {
             const line = this.lineOf(key);
             if (isScalar(key) && this.isMergeKey(key)) {
@@ -197,9 +189,10 @@ export class YamlReader {
             const name = this.readName(key, path);
             if (name === null) continue;
             const first = ownLines.get(name);
-            if (first !== undefined && !this.acceptsDuplicate?.(path, line))
-                this.refuseDuplicate(name, first, line, emptyLine);
-            if (isScalar(value) && value.value === null && value.source === "") emptyLine = line;
+            if (first !== undefined && !this.acceptsDuplicate?.(path, line)) {
+                const message = `"${name}" is already set in line ${first}`;
+                this.faults.push({ kind: "duplicate", line, message, fix: "keep only one of them, or correct the indentation" });
+            }
             ownLines.set(name, line);
             const entryPath = [...path, name];
             const read = this.readNode(value, entryPath);
@@ -209,15 +202,6 @@ export class YamlReader {
         const map = Object.fromEntries(values);
         this.positions.record(map, this.lineOf(node), entries);
         return map;
-    }
-
-    /** @param emptyLine of the last name without a value: if that is indented too far, its entries repeat those of its neighbour */
-    private refuseDuplicate(name: string, firstLine: number, line: number, emptyLine: number): void {
-        const message = `"${name}" is already set in line ${firstLine}`;
-        if (emptyLine <= firstLine)
-            this.faults.push({ kind: "duplicate", line, message, fix: "keep only one of them" });
-        else if (this.faults.at(-1)?.line !== emptyLine)
-            this.faults.push(syntaxFault(emptyLine, `this name has no value, and ${message}`, "check its indentation"));
     }
 
     private merge(key: ParsedNode, merged: Json, values: Map<string, Json>, entries: Map<string, Position>): void {

@@ -6,7 +6,7 @@ import { describeUnknown, VALUE_UNKNOWN } from "../../definitions/stackValues";
 import { formatCommand } from "../../common/commandText";
 import { applyEscapes } from "../../common/formats/escapes";
 import { type Issue, makeIssue } from "../../common/issue";
-import { findPastedCommand } from "../../common/source/pastedText";
+import { findPastedCommand } from "../../common/source/slips";
 import { readSourceText } from "../../common/source/sourceFile";
 import { findScriptPlaceholders } from "../checks/placeholders";
 import { formatPath } from "../fieldPath";

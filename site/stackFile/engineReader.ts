@@ -5,7 +5,7 @@ import type { Key } from "../../common/source/positions";
 import { QUOTE } from "../../common/source/slips";
 import { lineAt } from "../../common/source/text";
 import { YamlReader } from "../../common/source/yamlReader";
-import { syntaxFault } from "../../common/source/yamlSyntax";
+import { syntaxFault } from "../../common/source/syntax";
 import { readPlainScalar, type ScalarValue } from "./engineScalars";
 
 /** A value or a name that the engine passes on with another text than it has in the file. */

@@ -23,7 +23,7 @@ describe("a file that the engine cannot read", () => {
         writeFileSync(file, text.replace("cluster: ", "cluster: @"));
         const { status, stderr } = preview();
         expect(status).not.toBe(0);
-        expect(stderr).toMatch(/Pulumi.test.yaml:\d+\nerror YAML .*begins with @ needs quotation marks/);
+        expect(stderr).toMatch(/Pulumi.test.yaml:\d+\nerror YAML .*reserved character @\n.*quotation marks/);
     });
 
     test("is refused by its size before the engine starts", () => {
@@ -33,6 +33,6 @@ describe("a file that the engine cannot read", () => {
 
     test("may be Pulumi.yaml", () => {
         writeFileSync(join(stack.dir, "Pulumi.yaml"), "name: grid\nruntime:\n\tname: nodejs\n");
-        expect(preview().stderr.trim()).toMatch(/^error: .* line 3: the line is indented with a tab\n.*use spaces$/);
+        expect(preview().stderr.trim()).toMatch(/^error: .* line 3: tabs are not allowed as indentation\n.*not with tabs$/);
     });
 });

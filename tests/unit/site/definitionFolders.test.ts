@@ -64,9 +64,9 @@ test.each([
     expect(text).toContain("and /a would be removed");
 });
 
-test("a file in Latin-1 is read, with a warning", () => {
+test("a file in Latin-1 is refused", () => {
     const latin1 = Buffer.from("id: /a\ncmd: ls # Genève\n", "latin1");
-    expect(plan({ "a.yaml": latin1 })).toMatchObject({ ids: ["/a"], warnings: ["FILE_ENCODING apps/a.yaml 2"] });
+    expect(plan({ "a.yaml": latin1 }).text).toContain("apps/a.yaml:2\nerror FILE_ENCODING");
 });
 
 test("reads extensions in any case, and reports the files that it skips", () => {
