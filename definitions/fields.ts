@@ -78,6 +78,9 @@ const types: Readonly<Record<Field["type"], { readonly name: string; readonly er
     any: { name: "anything", error: "error" },
 };
 
+/** Linux starts no process with an argument or a variable of 128 KiB. */
+const MAX_TEXT_BYTES = 131_000;
+
 const jinjaPlaceholder = /\{\{[^{}]*\}\}|\{%[^{}]*%\}/;
 /** Placeholders of the usual template languages. */
 const placeholder =
@@ -178,6 +181,11 @@ class FieldReader {
         if (typeof value !== "string") return this.refuseType(field, value, path);
         if (value.length < (field.minLength ?? 0))
             return this.refuse("EMPTY", path, "must not be empty", "error.minLength");
+        if (Buffer.byteLength(value) > MAX_TEXT_BYTES) {
+            const message = `has ${Buffer.byteLength(value)} bytes, and the limit is ${MAX_TEXT_BYTES}`;
+            this.findings.refuse(`${this.dialect.code}_TOO_LONG`, path, message, { fix: "put the text into a file, and fetch that" });
+            return undefined;
+        }
         const [found] = (field.template === "shell" ? jinjaPlaceholder : placeholder).exec(value) ?? [];
         const message = found === undefined ? "is invalid" : `contains the placeholder ${found}`;
         if (field.pattern?.test(value) === false) {

@@ -32,6 +32,7 @@ import { checkWork } from "./checks/work";
 import { checkDomains } from "./checks/zones";
 import { checkZooKeeper } from "./checks/zookeeper";
 import { formatPath } from "./fieldPath";
+import { checkRangeTotals } from "./hostRanges";
 import { withDefaultTls } from "./plan/defaultTls";
 import { expandHosts, type Host } from "./plan/hosts";
 import { checkRehearsal, omitDroppedErrors, rehearseSite } from "./plan/rehearsal";
@@ -134,6 +135,8 @@ function sortKeys(config: unknown): unknown {
  * errors are reported at once.
  */
 export function validateSite(value: unknown): ValidatedSite {
+    const tooLarge = checkRangeTotals(value);
+    if (tooLarge.length > 0) return { site: undefined, hosts: new Map(), issues: tooLarge, warnings: [] };
     const spelling = correctSpellings(sortKeys(value));
     const { site, hosts, issues, warnings } = validateConfig(spelling.config);
     return {

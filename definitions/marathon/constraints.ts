@@ -1,4 +1,5 @@
 /** Placement constraints. */
+import { RE2JS } from "re2js";
 import { type Json, formatValue } from "../../common/json";
 import { suggestName } from "../../common/nearest";
 import type { Findings } from "../finding";
@@ -23,6 +24,22 @@ export function constraintsOf(constraints: Json | undefined): Constraint[] {
     });
 }
 
+const patterns = new Map<string, RE2JS | undefined>();
+
+/**
+ * RE2 needs linear time, so no pattern can hang a command.
+ * @returns undefined for what only Java reads: lookarounds, backreferences, possessive quantifiers and intersections of classes
+ */
+function compile(pattern: string): RE2JS | undefined {
+    if (!patterns.has(pattern))
+        try {
+            patterns.set(pattern, pattern.includes("&&") ? undefined : RE2JS.compile(pattern));
+        } catch {
+            patterns.set(pattern, undefined);
+        }
+    return patterns.get(pattern);
+}
+
 /** Whether Java accepts a regular expression. What JavaScript cannot check counts as valid. */
 export function isRegex(text: string): boolean {
     // Possessive quantifiers and inline flags are valid only in Java.
@@ -35,14 +52,16 @@ export function isRegex(text: string): boolean {
     }
 }
 
-/** Whether the pattern of LIKE or UNLIKE matches the whole value. */
-export function isMatch(value: string, pattern: string): boolean {
-    try {
-        return new RegExp(`^(?:${pattern})$`).test(value);
-    } catch {
-        // It may be valid in Java, so Marathon decides.
-        return true;
-    }
+/** Whether LIKE or UNLIKE allows a value. A pattern that only Java reads allows all, and the server decides. */
+export const allowsText = (operator: "LIKE" | "UNLIKE", pattern: string, value: string): boolean =>
+    compile(pattern)?.testExact(value) !== (operator === "UNLIKE");
+
+export function checkPattern(pattern: string, at: string, findings: Findings): void {
+    if (compile(pattern) === undefined)
+        findings.warn("CONSTRAINT_UNCHECKED", at, "only the server can read this pattern, so checks assume that it allows every agent", {
+            value: pattern,
+            fix: "write it in RE2's syntax, without lookarounds and backreferences; UNLIKE excludes what matches",
+        });
 }
 
 const isWholeNumber = (value: string): boolean => /^[+-]?\d{1,10}$/.test(value);
@@ -93,6 +112,7 @@ export function checkConstraint(constraint: readonly string[], at: string, findi
     const error = findConstraintError(operator, value);
     if (error !== undefined) return refuse(error, error);
     if (field.trim() === "") findings.refuse("APP_CONSTRAINT", at, "the attribute must not be empty");
+    else if (operator === "LIKE" || operator === "UNLIKE") checkPattern(value ?? "", at, findings);
     else if (operator === "MAX_PER" && Number(value) < 1)
         findings.refuse("APP_CONSTRAINT", at, `MAX_PER ${value ?? ""} allows no instance`, { allowed: "1 or more" });
     else if (operator === "GROUP_BY" && value === undefined)

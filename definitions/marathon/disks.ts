@@ -1,5 +1,5 @@
 /** Disks besides that of an agent's work directory, and the persistent volumes that ask for them. */
-import { type Constraint, constraintsOf, isMatch } from "./constraints";
+import { type Constraint, constraintsOf, allowsText } from "./constraints";
 import type { Volume } from "./parsed";
 
 export interface Disk {
@@ -33,7 +33,7 @@ const isSuitable = (disk: Disk, { type, sizeMiB, maxSizeMiB = Infinity, constrai
     disk.sizeMiB >= sizeMiB &&
     disk.sizeMiB <= maxSizeMiB &&
     constraints.every(({ operator, value = "" }) =>
-        operator === "UNLIKE" ? !isMatch(disk.path, value) : operator !== "LIKE" || isMatch(disk.path, value),
+        (operator !== "LIKE" && operator !== "UNLIKE") || allowsText(operator, value, disk.path),
     );
 
 /**

@@ -3,7 +3,7 @@ import { isObject, type JsonObject, asObject, objectsIn, omitKeys } from "../../
 import { type Dependent, findCycles } from "../cycles";
 import { readFields } from "../fields";
 import { type Finding, Findings } from "../finding";
-import { isRegex } from "../marathon/constraints";
+import { checkPattern, isRegex } from "../marathon/constraints";
 import { jobDialect, jobFields } from "./fields";
 import { checkSchedule } from "./schedule";
 import { dependenciesOf } from "./dependents";
@@ -102,6 +102,7 @@ function checkConstraint(
         findings.refuse("JOB_CONSTRAINT", at, "is not a valid regular expression: no agent would ever match", {
             value,
         });
+    else if (operator !== "IS") checkPattern(formatValue(value), at, findings);
 }
 
 function checkNetwork({ mode, name, labels }: Network, at: string, findings: Findings): void {

@@ -1,6 +1,6 @@
 /** What an agent offers, and the single tests of which the placement rule consists. */
 import { type NumberRange, subtractRanges } from "../../common/ranges";
-import { type Constraint, isMatch } from "../marathon/constraints";
+import { type Constraint, allowsText } from "../marathon/constraints";
 import { type ContainerFeature, containerFeatures } from "../marathon/containerFeatures";
 import type { ContainerDemand } from "../marathon/demand";
 import type { Disk } from "../marathon/disks";
@@ -85,9 +85,9 @@ export const allowsAgent = (constraint: Constraint, agent: Capacity): boolean =>
 export function allowsValue({ operator, value: expected = "" }: Constraint, value: string | undefined): boolean {
     switch (operator) {
         case "LIKE":
-            return value !== undefined && isMatch(value, expected);
+            return value !== undefined && allowsText(operator, expected, value);
         case "UNLIKE":
-            return value === undefined || !isMatch(value, expected);
+            return value === undefined || allowsText(operator, expected, value);
         case "IS":
             // Marathon reads a number here as Mesos reads attributes.
             return value === (/^\d+(\.\d+)?$/.test(expected) ? readAttribute(expected) : expected);

@@ -1,5 +1,6 @@
 /** The hosts, groups and variables of an Ansible inventory, whatever its format. */
 import type { Json } from "../../common/json";
+import { MAX_HOSTS } from "../hostRanges";
 import type { HostSources, Origin } from "./sources";
 
 export interface Variable {
@@ -18,7 +19,6 @@ export interface Member {
     readonly parents: Set<Member>;
 }
 
-const MAX_HOSTS = 100_000;
 
 /** @param range `01:20`, `a:f` or `0:20:2`. @returns nothing if it is faulty */
 function listRange(range: string): string[] {

@@ -213,6 +213,35 @@ describe("limits", () => {
         expect(check().errors).toMatchObject([{ message: "the file has 50 MiB, and the limit is 10 MiB" }]);
     });
 
+    test("a text that Linux could not pass to a process is refused", () => {
+        const { errors } = checkCase([APP, "value", "x".repeat(131_001), 5, ""]);
+        expect(errors).toMatchObject([{ line: 5, message: expect.stringContaining("the limit is 131000") as string }]);
+    });
+
+    const ranges = (count: number): string[] => Array.from({ length: count }, (_, index) => `"r${index}-[1-99999]"`);
+    test.each([
+        ['"m[1-3]": {', `${ranges(200).join(": {}\n      ")}: {}\n      "m[1-3]": {`, "19999803 hosts"],
+        ["- m[1-3]", `- ${ranges(200).join("\n          - ")}`, "the limit is 1000000"],
+    ])("ranges are counted before they are expanded: %j", (right, typed, expected) => {
+        expect(formatIssues(checkCase([STACK, right, typed, 0, ""]).errors)).toContain(expected);
+    });
+
+    const constrained = (operator: string, pattern: string): string => {
+        const { errors, warnings } = checkWith({
+            [STACK]: samples[STACK]?.replace("kind: bareMetal,", `$& hostname: "${"a".repeat(40)}[1-3]",`) ?? "",
+            [APP]: `${samples[APP]}constraints: [[hostname, ${operator}, "${pattern}"]]\n`,
+        });
+        return formatIssues([...errors, ...warnings]);
+    };
+
+    test("a constraint's pattern cannot take exponential time", () => {
+        expect(constrained("LIKE", "([a-z0-9]+.?)+[.]test")).toMatch(/web.yaml.*no (declared )?agent/s);
+    });
+
+    test.each(["LIKE", "UNLIKE"])("%s with a pattern that only Java reads is left to the server", (operator) => {
+        expect(constrained(operator, "(?!b).*").match(/^(error|warning) \w+/gm)).toEqual(["warning CONSTRAINT_UNCHECKED"]);
+    });
+
     test("aliases cannot repeat a long text without end", () => {
         const text = `a: &a ${"x".repeat(100_000)}\nb: &b [${"*a, ".repeat(100)}]\nc: [${"*b, ".repeat(100)}]\n`;
         expect(checkWith({ [APP]: text }).errors).toMatchObject([{ line: 3, fix: "nest fewer aliases" }]);
