@@ -1,4 +1,5 @@
 /** A page as text for a terminal. */
+import { createColors } from "picocolors";
 import { appendFileSync, writeFileSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
 import { alignColumns } from "../common/wording";
@@ -16,18 +17,17 @@ export interface Terminal {
 /** Longer lines are hard to read. */
 const MAX_COLUMNS = 120;
 const INDENT = "  ";
-const styles = { bold: 1, red: 31, green: 32 } as const;
+const { bold, red, green } = createColors(true);
 
-const paint = (style: keyof typeof styles, text: string): string => `\u001b[${styles[style]}m${text}\u001b[0m`;
 const plainText = (spans: Spans): string => spans.map(({ text }) => text).join("");
 const styledText = (spans: Spans): string =>
-    spans.map(({ kind, text }) => (kind === "strong" ? paint("bold", text) : text)).join("");
+    spans.map(({ kind, text }) => (kind === "strong" ? bold(text) : text)).join("");
 
 /** A table that is too wide becomes a list. */
 function formatTable(cells: readonly (readonly string[])[], columns: number): string[] {
     const lines = alignColumns(cells);
     if (lines.every(({ length }) => length <= columns))
-        return lines.map((line, index) => (index === 0 ? paint("bold", line) : line));
+        return lines.map((line, index) => (index === 0 ? bold(line) : line));
     const [titles = [], ...rows] = cells;
     return rows.flatMap((row) =>
         row.flatMap((cell, index) => wrapText(cell, columns, index === 0 ? "- " : `${INDENT}${titles[index] ?? ""}: `)),
@@ -35,8 +35,8 @@ function formatTable(cells: readonly (readonly string[])[], columns: number): st
 }
 
 function paintDiff(line: string): string {
-    if (line.startsWith("+")) return paint("green", line);
-    return line.startsWith("-") ? paint("red", line) : line;
+    if (line.startsWith("+")) return green(line);
+    return line.startsWith("-") ? red(line) : line;
 }
 
 function formatBlock(block: Block, columns: number): string[] {
@@ -44,7 +44,7 @@ function formatBlock(block: Block, columns: number): string[] {
         case "heading": {
             const title = plainText(block.spans);
             const rule = block.level > 2 ? [] : ["=".repeat(Math.min(title.length, columns))];
-            return [paint("bold", title), ...rule];
+            return [bold(title), ...rule];
         }
         case "paragraph":
             return wrapText(styledText(block.spans), columns);

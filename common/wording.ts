@@ -53,7 +53,7 @@ export const formatCount = (count: number, noun: string): string => `${count} ${
 export const toGiB = (mib: number): number => Math.round(mib / 102.4) / 10;
 
 /** `120 MiB`, `3.5 GiB` */
-export const formatMiB = (mib: number): string => (mib < 2048 ? `${Math.ceil(mib)} MiB` : `${toGiB(mib)} GiB`);
+export const formatMiB = (mib: number): string => (mib < 1024 ? `${Math.ceil(mib)} MiB` : `${toGiB(mib)} GiB`);
 
 /** Pads the cells of each column to the same width. */
 export function alignColumns(rows: readonly (readonly string[])[]): string[] {

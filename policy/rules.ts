@@ -4,7 +4,7 @@
  */
 import { roundAmount } from "../definitions/mesos/amounts";
 import { sum } from "../definitions/placement/amounts";
-import { escapePattern } from "../common/formats/pattern";
+import { matchesPattern } from "../common/formats/pattern";
 import { groupBy } from "../common/groupBy";
 import { asString, asObject, objectsIn } from "../common/json";
 import { readFlags } from "../site/change/plannedFlags";
@@ -42,12 +42,6 @@ const createViolation = ({ urn, name }: DeclaredResource, message: string): Viol
     urn,
     message: `${name}: ${message}`,
 });
-
-/** `*` matches any text. */
-export function matchesPattern(name: string, pattern: string): boolean {
-    const escaped = pattern.split("*").map(escapePattern).join(".*");
-    return new RegExp(`^${escaped}$`).test(name);
-}
 
 /** The members of a quorum, and the hosts of a pool, are in different zones. */
 export function checkZones(

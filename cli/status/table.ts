@@ -1,4 +1,5 @@
 /** The state of a site for a terminal: a line for each host and each piece of work, then the facts of the whole site, then its problems. */
+import { createColors } from "picocolors";
 import { groupBy } from "../../common/groupBy";
 import { alignColumns, formatCount, toGiB } from "../../common/wording";
 import { formatTime } from "../../operations/observe/amounts";
@@ -101,16 +102,15 @@ function formatRoles(status: SiteStatus, rows: number): string[] {
     return cells.length === 0 || lines.length > rows ? [] : lines;
 }
 
-const colour = (code: number, text: string): string => `\u001b[${code}m${text}\u001b[0m`;
-const [red, green, yellow, cyan] = [31, 32, 33, 36];
+const { red, green, yellow, cyan } = createColors(true);
 
 function addColours(line: string): string {
-    if (line.startsWith("problem: ")) return colour(red, line);
-    if (line === "healthy") return colour(green, line);
+    if (line.startsWith("problem: ")) return red(line);
+    if (line === "healthy") return green(line);
     return line
-        .replace(/\b(DOWN|INACTIVE|FAILING)\b/g, (word) => colour(red, word))
-        .replace(/\b(drained|unknown)\b/g, (word) => colour(yellow, word))
-        .replace(/\bleader\b/g, (word) => colour(cyan, word));
+        .replace(/\b(DOWN|INACTIVE|FAILING)\b/g, (word) => red(word))
+        .replace(/\b(drained|unknown)\b/g, (word) => yellow(word))
+        .replace(/\bleader\b/g, (word) => cyan(word));
 }
 
 const formatExpiry = ({ what, until = "?", daysLeft, trouble }: Expiry): string =>

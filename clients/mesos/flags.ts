@@ -3,7 +3,8 @@
  * src/logging/flags.* and src/slave/containerizer/mesos/containerizer.cpp of its releases: types by name, the first version of what 1.8
  * does not have, and the present names for old ones.
  */
-import { editDistance, findNearest } from "../../common/nearest";
+import { distance as editDistance } from "fastest-levenshtein";
+import { findNearest } from "../../common/nearest";
 import facts from "./flags.json";
 
 export type FlagType = "boolean" | "bytes" | "duration" | "integer" | "number" | "text";

@@ -1,5 +1,4 @@
-/** Patterns and the order of tags. */
-import { escapePattern } from "../../common/formats/pattern";
+/** The order of tags. */
 
 const CANDIDATE_MARK = /[-._]?(?<![a-z])(?=(?:alpha|beta|pre|rc)(?![a-z]))/gi;
 const COMMIT = /(?<![a-z\d])(?=\d*[a-f])(?=[a-f]*\d)[a-f\d]{7,}(?![a-z\d])/;
@@ -24,10 +23,4 @@ export function findScheme(tag: string | undefined): string | undefined {
 export function isHigher(tag: string | undefined, other: string | undefined): boolean {
     const scheme = findScheme(tag);
     return scheme !== undefined && scheme === findScheme(other) && compareVersions(tag ?? "", other ?? "") > 0;
-}
-
-/** In the pattern, `*` stands for any text, and `?` for one character. */
-export function matchesPattern(tag: string, pattern: string): boolean {
-    const parts = pattern.split("*").map((part) => part.split("?").map(escapePattern).join("."));
-    return new RegExp(`^${parts.join(".*")}$`).test(tag);
 }

@@ -1,5 +1,6 @@
 /** Facts about a Marathon server that decide whether it accepts a definition. */
 import { asString, asObject } from "../../common/json";
+import { isOlderVersion } from "../../common/versions";
 
 export interface MarathonFacts {
     /** Decides defaults, e.g. "1.11.0". @default - the newest */
@@ -44,12 +45,8 @@ export function factsFromInfo(info: unknown): MarathonFacts {
 }
 
 /** Whether the server has at least the given version; an unknown one counts as the newest. */
-export function isAtLeast({ version = "" }: MarathonFacts, major: number, minor: number): boolean {
-    const match = /^(\d+)\.(\d+)/.exec(version);
-    if (match === null) return true;
-    const [serverMajor, serverMinor] = [Number(match[1]), Number(match[2])];
-    return serverMajor > major || (serverMajor === major && serverMinor >= minor);
-}
+export const isAtLeast = ({ version = "" }: MarathonFacts, major: number, minor: number): boolean =>
+    !/^\d+\.\d/.test(version) || !isOlderVersion(version, `${major}.${minor}`);
 
 /** The user of tasks that name none, from the answer to `GET /v2/info`. @returns "" if it does not tell */
 export const readDefaultUser = (info: unknown): string =>

@@ -54,14 +54,14 @@ function formatReason({ text, evidence = [], fix }: Reason): string[] {
     ];
 }
 
-const colors: Readonly<Record<Answer["state"], number>> = { asDeclared: 32, wrong: 31, unknown: 33 };
+const colors = { asDeclared: "green", wrong: "red", unknown: "yellow" } as const;
 
 /**
  * For a terminal: the summary, then a paragraph for each reason.
  * @param hasColors whether to color the summary
  */
 export function formatAnswer({ state, summary, reasons, notes }: Answer, hasColors = false): string {
-    const title = hasColors ? `\u001b[${colors[state]}m${summary}\u001b[0m` : summary;
+    const title = createColors(hasColors)[colors[state]](summary);
     return [title, ...reasons.flatMap(formatReason), ...(notes.length === 0 ? [] : ["", ...notes])].join("\n");
 }
 

@@ -1,10 +1,7 @@
 /** How answers write amounts of resources, times and durations. */
 import type { Resources } from "../../definitions/marathon/demand";
 import { roundAmount } from "../../definitions/mesos/amounts";
-import { toGiB } from "../../common/wording";
-
-export const formatMiB = (mib: number): string =>
-    mib < 1024 ? `${Math.round(mib * 10) / 10} MiB` : `${toGiB(mib)} GiB`;
+import { formatMiB } from "../../common/wording";
 
 interface ResourceKind {
     /** Name in `Resources` and in the stack file. */

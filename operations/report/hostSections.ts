@@ -1,11 +1,11 @@
 /** The sections of the page about hosts: changes and restarts. */
-import { formatNames, summarizeNames } from "../../common/wording";
+import { formatDuration, formatNames, summarizeNames } from "../../common/wording";
 import { type Piece, toPieces } from "./fitSections";
 import type { FileChange } from "./hostChanges";
 import type { HostGroup } from "./hostGroups";
 import { type Block, codeBlock, codeSpans, foldBlock, limitLines, listItem, paragraph, tableBlock } from "./pageBlocks";
 import type { ChangeReport } from "./report";
-import { formatDuration, isDrained, isNewAgent, type RolloutStep } from "./rollout";
+import { isDrained, isNewAgent, type RolloutStep } from "./rollout";
 import { describeSetup } from "./setupChanges";
 
 const maxDiffLines = 80;

@@ -1,6 +1,6 @@
 /** The order in which services restart, how long it takes, and what it does to tasks. */
 import { groupBy } from "../../common/groupBy";
-import { compareNames } from "../../common/wording";
+import { compareNames, formatDuration } from "../../common/wording";
 import { agentPaths } from "../../site/plan/paths";
 import { hasLeader, serviceKinds } from "../../site/serviceKinds";
 import type { HostChange } from "./hostChanges";
@@ -18,12 +18,6 @@ export interface RolloutStep {
     readonly atMostSec: number;
     /** Whether tasks must end first. */
     readonly drains: boolean;
-}
-
-export function formatDuration(seconds: number): string {
-    if (seconds < 90) return `${seconds} s`;
-    if (seconds < 5400) return `${Math.round(seconds / 60)} min`;
-    return `${Math.round(seconds / 360) / 10} h`;
 }
 
 /** Time to replace a virtual machine; the maximum is the time-out of provider/resources/machine.ts. */

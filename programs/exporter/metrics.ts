@@ -1,7 +1,7 @@
 /** Metrics of Mesos, ZooKeeper and Marathon in the text format of Prometheus. */
 import type { DiscoveryReport } from "../../clients/discoveryReport";
 import { parseRoles } from "../../clients/mesos/state";
-import { escapeLabel } from "../../common/formats/prometheus";
+import { formatSample } from "../service/prometheus";
 
 /** The current value of a metric. */
 export interface Sample {
@@ -15,16 +15,11 @@ export interface Sample {
 export const metricName = (text: string): string =>
     text.replace(/[^a-zA-Z0-9_]+/g, "_").replace(/^(?=[^a-zA-Z_])/, "_");
 
-function formatSample({ name, value, labels = {} }: Sample): string {
-    const pairs = Object.entries(labels).map(([label, text]) => `${metricName(label)}="${escapeLabel(text)}"`);
-    return `${name}${pairs.length === 0 ? "" : `{${pairs.join(",")}}`} ${value}\n`;
-}
-
 /** Formats samples as `text/plain; version=0.0.4`, which requires that samples of the same name are together. */
 export const formatSamples = (samples: readonly Sample[]): string =>
     [...samples]
         .sort((a, b) => Number(a.name > b.name) - Number(a.name < b.name))
-        .map(formatSample)
+        .map((sample) => `${formatSample(sample.name, sample)}\n`)
         .join("");
 
 /** Samples `mesos_…` from `/metrics/snapshot` of a master or an agent. */

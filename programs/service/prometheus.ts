@@ -26,9 +26,9 @@ export function createMetric(
     return { type, name, help, samples: value === undefined ? [] : samples };
 }
 
-function formatLabels(labels: Readonly<Record<string, string>>): string {
-    const pairs = Object.entries(labels).map(([name, text]) => `${name}="${escapeLabel(text)}"`);
-    return pairs.length === 0 ? "" : `{${pairs.join(",")}}`;
+export function formatSample(name: string, { value, labels = {}, suffix = "" }: Sample): string {
+    const pairs = Object.entries(labels).map(([label, text]) => `${label}="${escapeLabel(text)}"`);
+    return `${name}${suffix}${pairs.length === 0 ? "" : `{${pairs.join(",")}}`} ${value}`;
 }
 
 /**
@@ -41,9 +41,7 @@ export function formatMetrics(prefix: string, metrics: readonly Metric[]): strin
         .flatMap(({ name, type, help, samples }) => [
             `# HELP ${prefix}${name} ${help}`,
             `# TYPE ${prefix}${name} ${type}`,
-            ...samples.map(
-                ({ value, labels = {}, suffix = "" }) => `${prefix}${name}${suffix}${formatLabels(labels)} ${value}`,
-            ),
+            ...samples.map((sample) => formatSample(`${prefix}${name}`, sample)),
         ]);
     return `${lines.join("\n")}\n`;
 }

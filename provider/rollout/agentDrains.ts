@@ -5,7 +5,7 @@ import type { Clock } from "../../common/clock";
 import { firstLine, HostError } from "../../common/errors";
 import { askTwice, lookUp } from "../../common/lookup";
 import { waitFor } from "../../common/poll";
-import { isOlderVersion } from "../../site/checks/versions";
+import { isOlderVersion } from "../../common/versions";
 import { hasConsent } from "../gate/consent";
 import type { Gate } from "../gate/gate";
 import { unknownError } from "../gate/unknown";

@@ -18,7 +18,7 @@ import { declaredVersion } from "../plan/distribution";
 import { hasSecretReference } from "../plan/mesosSecrets";
 import type { Distribution, PoolConfig } from "../schema";
 import type { Report } from "./report";
-import { isOlderVersion } from "./versions";
+import { isOlderVersion } from "../../common/versions";
 
 /** Other builds may have flags and isolators of their own. */
 const isRelease = (distribution: Distribution): boolean =>

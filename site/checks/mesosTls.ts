@@ -5,7 +5,7 @@ import { executorSocket } from "../plan/mesosTls";
 import type { PoolConfig } from "../schema";
 import { listDistributions } from "./distributions";
 import type { CheckInput, Report } from "./report";
-import { isOlderVersion } from "./versions";
+import { isOlderVersion } from "../../common/versions";
 
 /** Longest path of a Unix socket in bytes, without the zero at its end (unix(7)). */
 const maximumSocketPath = 107;

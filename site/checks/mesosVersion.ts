@@ -2,7 +2,7 @@
 import { formatPath } from "../fieldPath";
 import { declaredVersion } from "../plan/distribution";
 import type { CheckInput, Report } from "./report";
-import { isOlderVersion } from "./versions";
+import { isOlderVersion } from "../../common/versions";
 
 /** First version that implements UPDATE_QUOTA and DRAIN_AGENT (src/master/http.cpp of Mesos). */
 const firstVersion = "1.9";

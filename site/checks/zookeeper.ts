@@ -5,7 +5,7 @@ import type { SiteConfig } from "../schema";
 import { normalizeDir } from "../takeover/runningServer";
 import { checkEitherOr } from "./names";
 import type { CheckInput, Report } from "./report";
-import { isOlderVersion } from "./versions";
+import { isOlderVersion } from "../../common/versions";
 import { checkZoneSpread } from "./zones";
 import { checkZooKeeperSettings } from "./zookeeperSettings";
 

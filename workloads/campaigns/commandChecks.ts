@@ -1,6 +1,6 @@
 /** Finds commands that cannot run, or that would run without a value that they were meant to get. */
+import { distance as editDistance } from "fastest-levenshtein";
 import { findSyntaxFault } from "../../common/formats/shellSyntax";
-import { editDistance } from "../../common/nearest";
 import type { Report } from "../../site/checks/report";
 import { parseScript, wordsOf } from "./program/pipelines";
 import { listQuotedVariables, PLACEHOLDERS, RELEASE_PLACEHOLDERS } from "./program/placeholders";

@@ -1,7 +1,8 @@
 /** Explains how a task ended, from the state, the reason and the message that Mesos reports. */
+import { formatMiB } from "../../../common/wording";
 import { imageFaults } from "../../../clients/mesos/imageFaults";
 import { shortenTaskId } from "../../../clients/mesos/taskOwner";
-import { formatMiB, formatMoment } from "../../observe/amounts";
+import { formatMoment } from "../../observe/amounts";
 import type { Reason } from "../answer";
 
 export interface TaskEnd {

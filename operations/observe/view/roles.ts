@@ -1,8 +1,8 @@
 /** The roles' shares as a table. */
 import { html, type Html } from "../../../common/html";
 import { renderTable } from "../../../common/pageShell";
-import { formatCount, formatDuration } from "../../../common/wording";
-import { formatMiB, joinWords } from "../amounts";
+import { formatCount, formatDuration, formatMiB } from "../../../common/wording";
+import { joinWords } from "../amounts";
 import type { RoleShare } from "../shares/roleShares";
 import type { SiteStatus } from "../status/model";
 

@@ -1,4 +1,5 @@
 /** The labels of apps, as the site's load balancers will read them. */
+import { distance as editDistance } from "fastest-levenshtein";
 import type { Labels } from "../../../definitions/balancer/labelReader";
 import {
     type BalancedPort,
@@ -7,7 +8,6 @@ import {
     readBalancerLabels,
 } from "../../../definitions/balancer/labels";
 import { readLabelledApp } from "../../../definitions/balancer/ports";
-import { editDistance } from "../../../common/nearest";
 import {
     type BalancerTlsPlan,
     hasCertificateFor,

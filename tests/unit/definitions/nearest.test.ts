@@ -1,12 +1,4 @@
-import { editDistance, findNearest } from "../../../common/nearest";
-
-test.each([
-    ["", "abc", 3],
-    ["kitten", "sitting", 3],
-    ["quorum", "quorum", 0],
-])("the distance between %j and %j is %i", (a, b, distance) => {
-    expect(editDistance(a, b)).toBe(distance);
-});
+import { findNearest } from "../../../common/nearest";
 
 test.each([
     ["quorom", "quorum"],

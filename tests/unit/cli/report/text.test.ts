@@ -19,7 +19,7 @@ test("any name appears as it is, in lists and tables", () => {
 test("lines of a file are not read as Markdown, and cannot control the terminal", () => {
     const page = [codeBlock(["```", "</details>", "+**a**\u001b[2J"], "diff")];
     expect(renderText(page, { ...plain, hasColors: true })).toBe(
-        "  ```\n  </details>\n  \u001b[32m+**a**[2J\u001b[0m\n",
+        "  ```\n  </details>\n  \u001b[32m+**a**[2J\u001b[39m\n",
     );
 });
 

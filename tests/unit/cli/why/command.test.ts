@@ -160,7 +160,7 @@ test("an app that is declared, but was never created", async () => {
 test("the summary is colored if wanted", async () => {
     const { stdout } = await runWhy("marathon", "--color", "always");
     delete process.env["FORCE_COLOR"];
-    expect(stdout).toBe("\u001b[32mmarathon runs as declared.\u001b[0m\n");
+    expect(stdout).toBe("\u001b[32mmarathon runs as declared.\u001b[39m\n");
 });
 
 test("a framework", async () => {

@@ -10,7 +10,7 @@ import {
     tagRecordsSchema,
 } from "../../../../clients/releases/ledger";
 import type { TagRecord } from "../../../../clients/releases/types";
-import { matchesPattern } from "../../../../clients/releases/versions";
+import { matchesPattern } from "../../../../common/formats/pattern";
 import { readJson, sha256Of, tryReadJson, writeText } from "../../../../programs/service/files";
 import { formatJson } from "../../../../programs/service/statusServer";
 import { listNames, putText } from "../delivery/files";

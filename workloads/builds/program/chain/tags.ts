@@ -1,5 +1,6 @@
 /** Builds each new tag that matches a release's pattern, one after the other. */
-import { compareVersions, matchesPattern } from "../../../../clients/releases/versions";
+import { compareVersions } from "../../../../clients/releases/versions";
+import { matchesPattern } from "../../../../common/formats/pattern";
 import { readJson } from "../../../../programs/service/files";
 import { messageOf } from "../../../../programs/service/process";
 import { formatJson } from "../../../../programs/service/statusServer";
