@@ -183,7 +183,9 @@ class FieldReader {
             return this.refuse("EMPTY", path, "must not be empty", "error.minLength");
         if (Buffer.byteLength(value) > MAX_TEXT_BYTES) {
             const message = `has ${Buffer.byteLength(value)} bytes, and the limit is ${MAX_TEXT_BYTES}`;
-            this.findings.refuse(`${this.dialect.code}_TOO_LONG`, path, message, { fix: "put the text into a file, and fetch that" });
+            this.findings.refuse(`${this.dialect.code}_TOO_LONG`, path, message, {
+                fix: "put the text into a file, and fetch that",
+            });
             return undefined;
         }
         const [found] = (field.template === "shell" ? jinjaPlaceholder : placeholder).exec(value) ?? [];

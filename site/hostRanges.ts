@@ -48,8 +48,7 @@ export function expandRange(text: string): Range {
         if (!Number.isSafeInteger(high))
             return faultyRange("its numbers are too long; write their common digits before the brackets");
         if (low <= last || high < low) return faultyRange("numbers must ascend");
-        if (items.length + high - low >= MAX_HOSTS)
-            return faultyRange(`a range may have at most ${MAX_HOSTS} hosts`);
+        if (items.length + high - low >= MAX_HOSTS) return faultyRange(`a range may have at most ${MAX_HOSTS} hosts`);
         first ??= low;
         for (let number = low; number <= high; number++)
             items.push({
@@ -88,5 +87,7 @@ export function checkRangeTotals(config: unknown): Issue[] {
         hosts > MAX_HOSTS
             ? `the site has ${hosts} hosts, and the limit is ${MAX_HOSTS}`
             : `the site's ranges stand for ${names} names in all, and the limit is ${MAX_NAMES}`;
-    return [makeIssue("RANGE_TOTAL", "hosts", message, { fix: "correct the numbers of the ranges, or divide the site" })];
+    return [
+        makeIssue("RANGE_TOTAL", "hosts", message, { fix: "correct the numbers of the ranges, or divide the site" }),
+    ];
 }

@@ -69,7 +69,12 @@ async function sendOnce(
     const request = `${method} ${url}${path}`;
     const type = body && { "Content-Type": "application/json" };
     const call = { method, headers: { ...headers, ...type }, body: JSON.stringify(body) };
-    const { response, text } = await requestText(`${url.replace(/\/$/, "")}${path}`, call, timeoutSec * 1000, followRedirects).catch((error: unknown) => {
+    const { response, text } = await requestText(
+        `${url.replace(/\/$/, "")}${path}`,
+        call,
+        timeoutSec * 1000,
+        followRedirects,
+    ).catch((error: unknown) => {
         throw new RequestError(`${request}: ${(error as Error).message}`, 0);
     });
     const status = response.statusCode ?? 0;

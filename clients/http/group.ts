@@ -133,7 +133,13 @@ export class HttpGroup {
      * An endless response of the leader. It is closed when a request fails, because a dead host would never close it.
      * @param failures of earlier attempts: each leads to another server
      */
-    public async openStream(path: string, accept: string, signal: AbortSignal, silenceMs: number, failures = 0): Promise<IncomingMessage> {
+    public async openStream(
+        path: string,
+        accept: string,
+        signal: AbortSignal,
+        silenceMs: number,
+        failures = 0,
+    ): Promise<IncomingMessage> {
         const url = this.resolveUrl(path, this.current + failures);
         const stream = await this.sendToLeader(url, { headers: { Accept: accept }, signal }, silenceMs);
         this.streams.add(stream);
@@ -233,7 +239,7 @@ export class HttpGroup {
         }
     }
 
-    private explainFailure(isRepeatable: boolean, error: Error & Partial<RequestError>): Failure {
+    private explainFailure(isRepeatable: boolean, error: Error & Partial<Omit<RequestError, "cause">>): Failure {
         const { message, mayHaveArrived = true, hasBadCertificate = false, routeFix } = error;
         // The other servers are behind the same bastion, so waiting for a leader would not help.
         if (routeFix !== undefined)
@@ -262,7 +268,12 @@ export class HttpGroup {
     }
 
     /** Follows redirects to the leader with the same method, body and credentials. */
-    private async sendToLeader(url: string, request: HttpRequest, silenceMs: number, redirects = 0): Promise<IncomingMessage> {
+    private async sendToLeader(
+        url: string,
+        request: HttpRequest,
+        silenceMs: number,
+        redirects = 0,
+    ): Promise<IncomingMessage> {
         const { username, password = "", ca, route } = this.endpoint;
         const credential = username === undefined ? undefined : { principal: username, secret: password };
         const headers = { ...request.headers, ...authorizationHeader(credential) };

@@ -67,6 +67,9 @@ const describeError = ({ code = "", message }: NodeJS.ErrnoException): string =>
 export const toSecureUrl = (url: string, ca: string | undefined): string =>
     ca === undefined ? url : url.replace(/^http:/, "https:");
 
+export const joinHostPort = ({ address, port }: { readonly address: string; readonly port: number }): string =>
+    address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`;
+
 function serverOf({ protocol, hostname, port }: URL): [address: string, port: number] {
     // URLs have IPv6 addresses in brackets.
     return [hostname.replace(/^\[(.*)\]$/, "$1"), Number(port || (protocol === "https:" ? 443 : 80))];

@@ -1,7 +1,6 @@
 /** One request to a master or an agent, over plain text or TLS, directly or through a bastion. */
-import { isIPv6 } from "node:net";
 import { authorizationHeader, type Credential } from "../credential";
-import { RequestError, requestText } from "../http/request";
+import { joinHostPort, RequestError, requestText } from "../http/request";
 import type { Route } from "../ssh/connection";
 import { indicatesPlaintext, type MesosTls } from "../tls";
 
@@ -63,9 +62,6 @@ export async function tryTlsFirst<T>(
     return send(`http://${server}`);
 }
 
-export const joinHostPort = ({ address, port }: ServerAddress): string =>
-    isIPv6(address) ? `[${address}]:${port}` : `${address}:${port}`;
-
 /** @throws {RequestError} when there is no response */
 export function requestMesos(
     server: ServerAddress,
@@ -81,7 +77,13 @@ export function requestMesos(
             performance.now() > busyUntil
                 ? Promise.reject(new Error("it has been busy for too long"))
                 : requestText(`${origin}${SIGN_OF_LIFE}`, transport, answerMs);
-        const request = { ...transport, method, headers, body: JSON.stringify(body), checkLife: mayTakeLong ? checkLife : undefined };
+        const request = {
+            ...transport,
+            method,
+            headers,
+            body: JSON.stringify(body),
+            checkLife: mayTakeLong ? checkLife : undefined,
+        };
         const { response, text } = await requestText(`${origin}${path}`, request, answerMs);
         return { status: response.statusCode ?? 0, body: text, location: response.headers.location ?? "" };
     });

@@ -222,7 +222,14 @@ export class CloudApi {
         const trust = { ca: readIfSet(caFile), rejectUnauthorized: verify };
         const type = body === undefined ? {} : { "content-type": "application/json" };
         const headers = { accept: "application/json", ...type, ...login };
-        const request = { ...trust, cert: readIfSet(certFile), key: readIfSet(keyFile), method, headers, body: JSON.stringify(body) };
+        const request = {
+            ...trust,
+            cert: readIfSet(certFile),
+            key: readIfSet(keyFile),
+            method,
+            headers,
+            body: JSON.stringify(body),
+        };
         const exchange = async (agent?: Agent): Promise<Response> => {
             const { response, text } = await requestText(url, { ...request, agent }, TIMEOUT_MS);
             return { status: response.statusCode ?? 0, headers: response.headers, body: text };
@@ -232,7 +239,11 @@ export class CloudApi {
         // The end of a request does not end the attempt to connect through the proxy.
         const ended = new AbortController();
         try {
-            const agent = await createProxyAgent(proxy, new URL(url), { ...trust, signal: ended.signal, timeout: TIMEOUT_MS });
+            const agent = await createProxyAgent(proxy, new URL(url), {
+                ...trust,
+                signal: ended.signal,
+                timeout: TIMEOUT_MS,
+            });
             let tunnelStatus = 200;
             agent.once("proxyConnect", ({ statusCode }: { statusCode: number }) => (tunnelStatus = statusCode));
             const response = await exchange(agent).finally(() => {

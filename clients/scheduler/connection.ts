@@ -87,7 +87,12 @@ export class MasterConnection {
         return () => stream.abort();
     }
 
-    private readEvents(response: IncomingMessage, listener: StreamListener, signal: AbortSignal, close: (reason: string) => void): void {
+    private readEvents(
+        response: IncomingMessage,
+        listener: StreamListener,
+        signal: AbortSignal,
+        close: (reason: string) => void,
+    ): void {
         const decoder = new RecordIoDecoder(this.options.maxRecordBytes);
         // The listener may hang up at any record.
         const isOpen = (): boolean => !signal.aborted;
@@ -101,7 +106,9 @@ export class MasterConnection {
             }
         });
         response.on("error", ({ message }) => close(message));
-        response.on("close", () => close(decoder.isWithinRecord ? "the stream was cut within an event" : "the stream has ended"));
+        response.on("close", () =>
+            close(decoder.isWithinRecord ? "the stream was cut within an event" : "the stream has ended"),
+        );
     }
 
     /**
@@ -112,7 +119,10 @@ export class MasterConnection {
         const { signal } = this.closing;
         const send = (): Promise<IncomingMessage> => {
             signal.throwIfAborted();
-            this.agent ??= new (this.origin.startsWith("https:") ? TlsAgent : PlainAgent)({ keepAlive: true, maxSockets: 1 });
+            this.agent ??= new (this.origin.startsWith("https:") ? TlsAgent : PlainAgent)({
+                keepAlive: true,
+                maxSockets: 1,
+            });
             const request = { headers: { "Mesos-Stream-Id": streamId }, agent: this.agent, signal };
             return this.post(call, request, this.options.callTimeoutMs ?? 10_000);
         };
@@ -135,6 +145,10 @@ export class MasterConnection {
         const json = "application/json";
         const headers = { "Content-Type": json, Accept: json, ...authorizationHeader(credential), ...request.headers };
         const body = JSON.stringify(call);
-        return sendRequest(`${this.origin}${PATH}`, { ...request, method: "POST", headers, body, ca: tls?.ca, route }, silenceMs);
+        return sendRequest(
+            `${this.origin}${PATH}`,
+            { ...request, method: "POST", headers, body, ca: tls?.ca, route },
+            silenceMs,
+        );
     }
 }

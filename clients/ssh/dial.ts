@@ -36,23 +36,33 @@ export function dialPort(address: string, port: number, route: Route | undefined
 const directProbes = new ConcurrencyLimit(192);
 const tunnelledProbes = new ConcurrencyLimit(64);
 
+export interface ProbedPort {
+    readonly address: string;
+    readonly port: number;
+    readonly route: Route | undefined;
+}
+
+/** Any number of probes may be asked for at once: they take turns. */
+export async function probeInTurn<T>({ address, port, route }: ProbedPort, probe: () => Promise<T>): Promise<T> {
+    await prepareWays(address, route);
+    return (isDirect(address, port, route) ? directProbes : tunnelledProbes).run(probe);
+}
+
 /**
- * Runs a short exchange that changes nothing. Any number may be asked for at once: each one's time starts with its turn.
+ * Runs a short exchange that changes nothing. Its time starts with its turn.
  *
  * @param answerMs without the time to pass a bastion
  * @throws {Error} when the exchange fails, or does not end in time
  */
-export async function probePort<T>(
-    { address, port, route }: { address: string; port: number; route: Route | undefined },
+export function probePort<T>(
+    target: ProbedPort,
     answerMs: number,
     exchange: (stream: Duplex) => Promise<T>,
 ): Promise<T> {
-    await prepareWays(address, route);
-    const ways = listWays(address, port, route);
-    const isPlain = ways.every(({ kind }) => kind === "direct");
-    const timeoutMs = timeoutVia(address, port, route, answerMs);
-    const run = async (): Promise<T> => {
-        const stream = isPlain ? connect({ host: address, port }) : new Tunnel(address, port, ways);
+    const { address, port, route } = target;
+    return probeInTurn(target, async () => {
+        const timeoutMs = timeoutVia(address, port, route, answerMs);
+        const stream = dialPort(address, port, route);
         let timer: SilenceTimer | undefined;
         try {
             return await new Promise<T>((resolve, reject) => {
@@ -64,8 +74,7 @@ export async function probePort<T>(
             timer?.stop();
             stream.destroy();
         }
-    };
-    return (isPlain ? directProbes : tunnelledProbes).run(run);
+    });
 }
 
 /** The stream ends with the TLS connection. */

@@ -36,7 +36,11 @@ const commandSigns: readonly Sign[] = [
     invisible,
     [/^(<{7}|>{7})( |$)/m, "the file has a merge conflict", "resolve it, and remove its markers"],
     [/^(```|~~~)/m, "this line is Markdown", "remove the lines with ```"],
-    [/^(\$|[\w.-]+@[\w.-]+:\S*[$#]|\[[\w.-]+@[^\]\n]+\][$#])( |$)/m, "this line begins with a shell's prompt", "remove it"],
+    [
+        /^(\$|[\w.-]+@[\w.-]+:\S*[$#]|\[[\w.-]+@[^\]\n]+\][$#])( |$)/m,
+        "this line begins with a shell's prompt",
+        "remove it",
+    ],
     // An apostrophe within a word is prose.
     typographicQuotes(/[“”„‘]/),
     [/(?<=^|\s)[–—−][\w-]/, "an option begins with a typographic dash", "replace it by - or --"],

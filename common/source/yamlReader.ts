@@ -191,7 +191,12 @@ export class YamlReader {
             const first = ownLines.get(name);
             if (first !== undefined && !this.acceptsDuplicate?.(path, line)) {
                 const message = `"${name}" is already set in line ${first}`;
-                this.faults.push({ kind: "duplicate", line, message, fix: "keep only one of them, or correct the indentation" });
+                this.faults.push({
+                    kind: "duplicate",
+                    line,
+                    message,
+                    fix: "keep only one of them, or correct the indentation",
+                });
             }
             ownLines.set(name, line);
             const entryPath = [...path, name];

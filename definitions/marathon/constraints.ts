@@ -58,10 +58,15 @@ export const allowsText = (operator: "LIKE" | "UNLIKE", pattern: string, value: 
 
 export function checkPattern(pattern: string, at: string, findings: Findings): void {
     if (compile(pattern) === undefined)
-        findings.warn("CONSTRAINT_UNCHECKED", at, "only the server can read this pattern, so checks assume that it allows every agent", {
-            value: pattern,
-            fix: "write it in RE2's syntax, without lookarounds and backreferences; UNLIKE excludes what matches",
-        });
+        findings.warn(
+            "CONSTRAINT_UNCHECKED",
+            at,
+            "only the server can read this pattern, so checks assume that it allows every agent",
+            {
+                value: pattern,
+                fix: "write it in RE2's syntax, without lookarounds and backreferences; UNLIKE excludes what matches",
+            },
+        );
 }
 
 const isWholeNumber = (value: string): boolean => /^[+-]?\d{1,10}$/.test(value);

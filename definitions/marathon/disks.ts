@@ -32,8 +32,9 @@ const isSuitable = (disk: Disk, { type, sizeMiB, maxSizeMiB = Infinity, constrai
     disk.type === type &&
     disk.sizeMiB >= sizeMiB &&
     disk.sizeMiB <= maxSizeMiB &&
-    constraints.every(({ operator, value = "" }) =>
-        (operator !== "LIKE" && operator !== "UNLIKE") || allowsText(operator, value, disk.path),
+    constraints.every(
+        ({ operator, value = "" }) =>
+            (operator !== "LIKE" && operator !== "UNLIKE") || allowsText(operator, value, disk.path),
     );
 
 /**

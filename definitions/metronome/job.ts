@@ -102,7 +102,7 @@ function checkConstraint(
         findings.refuse("JOB_CONSTRAINT", at, "is not a valid regular expression: no agent would ever match", {
             value,
         });
-    else if (operator !== "IS") checkPattern(formatValue(value), at, findings);
+    else if (operator !== "IS") checkPattern(value, at, findings);
 }
 
 function checkNetwork({ mode, name, labels }: Network, at: string, findings: Findings): void {

@@ -1,4 +1,5 @@
 /** The answer of `why`: how a thing is, the reasons for that, and what would help. */
+import { createColors } from "picocolors";
 
 export interface Reason {
     /** Stable, for programs, e.g. "quota". */

@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { authorizationHeader } from "../../clients/credential";
-import { type HttpRequest, sendRequest } from "../../clients/http/request";
-import { joinHostPort, tryTlsFirst } from "../../clients/mesos/request";
+import { type HttpRequest, joinHostPort, sendRequest } from "../../clients/http/request";
+import { tryTlsFirst } from "../../clients/mesos/request";
 import { messageOf } from "../service/process";
 import type { RelayFile } from "./settings";
 
@@ -34,7 +34,11 @@ export class Masters {
     }
 
     public send(origin: string, request: HttpRequest, silenceMs: number): Promise<IncomingMessage> {
-        const headers = { ...request.headers, ...authorizationHeader(this.settings.credential), Connection: "keep-alive" };
+        const headers = {
+            ...request.headers,
+            ...authorizationHeader(this.settings.credential),
+            Connection: "keep-alive",
+        };
         return sendRequest(`${origin}${SCHEDULER_PATH}`, { ...request, headers, ca: this.ca }, silenceMs);
     }
 

@@ -19,7 +19,6 @@ export interface Member {
     readonly parents: Set<Member>;
 }
 
-
 /** @param range `01:20`, `a:f` or `0:20:2`. @returns nothing if it is faulty */
 function listRange(range: string): string[] {
     const [, first = "", last = "", step = "1"] =

@@ -11,7 +11,9 @@ let master: Server;
 let healthy: Server;
 /** Those of the scheduler: `fetch` publishes nothing on this channel. */
 const sockets: Socket[] = [];
-subscribe("http.client.response.finish", (message) => sockets.push((message as { response: { socket: Socket } }).response.socket));
+subscribe("http.client.response.finish", (message) =>
+    sockets.push((message as { response: { socket: Socket } }).response.socket),
+);
 
 beforeAll(async () => {
     master = await cluster.startMaster();

@@ -33,6 +33,8 @@ describe("a file that the engine cannot read", () => {
 
     test("may be Pulumi.yaml", () => {
         writeFileSync(join(stack.dir, "Pulumi.yaml"), "name: grid\nruntime:\n\tname: nodejs\n");
-        expect(preview().stderr.trim()).toMatch(/^error: .* line 3: tabs are not allowed as indentation\n.*not with tabs$/);
+        expect(preview().stderr.trim()).toMatch(
+            /^error: .* line 3: tabs are not allowed as indentation\n.*not with tabs$/,
+        );
     });
 });

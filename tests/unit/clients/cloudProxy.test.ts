@@ -88,7 +88,7 @@ test("HTTP goes to the proxy with its login, and errors name the proxy without i
     const start = `cannot reach Keystone at http://cloud.test/v3: through the proxy http://${address} (all_proxy): `;
     await expect(logIn("http", `me:wrong@${address}`)).rejects.toThrow(`${start}it asks for another login`);
     proxy.close();
-    await expect(logIn("http", `me:wrong@${address}`)).rejects.toThrow(`${start}connect ECONNREFUSED`);
+    await expect(logIn("http", `me:wrong@${address}`)).rejects.toThrow(`${start}ECONNREFUSED`);
 });
 
 hostTest("openssl")("HTTPS is tunnelled, and the cloud's certificate is still checked", async () => {

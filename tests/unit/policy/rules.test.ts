@@ -1,5 +1,14 @@
 /** The rules of the policy pack, each with the smallest stack that violates it. tests/engine/policy.test.ts runs them in the real engine. */
-import { checkAuthentication, checkHeadroom, checkNaming, checkPlainSecrets, checkProtection, checkVersions, checkZones, type DeclaredResource } from "../../../policy/rules";
+import {
+    checkAuthentication,
+    checkHeadroom,
+    checkNaming,
+    checkPlainSecrets,
+    checkProtection,
+    checkVersions,
+    checkZones,
+    type DeclaredResource,
+} from "../../../policy/rules";
 import { matchesPattern } from "../../../common/formats/pattern";
 import { listServices } from "../../../site/plan/services";
 import { changed, planOf } from "../site/sites";

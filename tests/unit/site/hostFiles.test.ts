@@ -142,7 +142,7 @@ test.each([
     ["work:\n  hosts:\n    w1:\n      rack: !vault |\n        $ANSIBLE_VAULT;1.1", 4, "encrypted"],
     ["#!/bin/sh\necho", undefined, "dynamic"],
     ["work:\n  hosts: w1\n  hosts: w2", 3, "already set"],
-    ["work:\n  vars:\n    a: [hunter2,\n  hosts: w1", 3, "not closed"],
+    ["work:\n  vars:\n    a: [hunter2,\n  hosts: w1", 4, "end with a ]"],
     ["plugin: openstack", undefined, "dynamic"],
 ])("the fault in %j is reported once, with its line and without secrets", (text, line, message) => {
     const issues = findIssues(writeProject({ "inv/hosts": text }));

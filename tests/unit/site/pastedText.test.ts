@@ -239,7 +239,9 @@ describe("limits", () => {
     });
 
     test.each(["LIKE", "UNLIKE"])("%s with a pattern that only Java reads is left to the server", (operator) => {
-        expect(constrained(operator, "(?!b).*").match(/^(error|warning) \w+/gm)).toEqual(["warning CONSTRAINT_UNCHECKED"]);
+        expect(constrained(operator, "(?!b).*").match(/^(error|warning) \w+/gm)).toEqual([
+            "warning CONSTRAINT_UNCHECKED",
+        ]);
     });
 
     test("aliases cannot repeat a long text without end", () => {
