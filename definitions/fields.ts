@@ -148,6 +148,12 @@ class FieldReader {
 
     private readValue(field: Field, value: Json, path: string): Json | undefined {
         if (value === UNKNOWN) return value;
+        if (typeof value === "string" && Buffer.byteLength(value) > MAX_TEXT_BYTES) {
+            const message = `has ${Buffer.byteLength(value)} bytes, and the limit is ${MAX_TEXT_BYTES}`;
+            const fix = "put the text into a file, and fetch that";
+            this.findings.refuse(`${this.dialect.code}_TOO_LONG`, path, message, { fix });
+            return undefined;
+        }
         switch (field.type) {
             case "any":
                 return value;
@@ -181,13 +187,6 @@ class FieldReader {
         if (typeof value !== "string") return this.refuseType(field, value, path);
         if (value.length < (field.minLength ?? 0))
             return this.refuse("EMPTY", path, "must not be empty", "error.minLength");
-        if (Buffer.byteLength(value) > MAX_TEXT_BYTES) {
-            const message = `has ${Buffer.byteLength(value)} bytes, and the limit is ${MAX_TEXT_BYTES}`;
-            this.findings.refuse(`${this.dialect.code}_TOO_LONG`, path, message, {
-                fix: "put the text into a file, and fetch that",
-            });
-            return undefined;
-        }
         const [found] = (field.template === "shell" ? jinjaPlaceholder : placeholder).exec(value) ?? [];
         const message = found === undefined ? "is invalid" : `contains the placeholder ${found}`;
         if (field.pattern?.test(value) === false) {

@@ -20,20 +20,22 @@ export const depthFault = (line: number): SourceFault =>
 
 type Hint = readonly [inLine: RegExp, fix: string];
 
+const ODD_SPACE = /[\u00A0\u2000-\u200F\u202F\u3000\uFEFF]/;
+
 const pastedHints: readonly Hint[] = [
     [/^(<{7}|={7}|>{7})/, "resolve the merge conflict, and remove its markers"],
     [/^```/, "remove the Markdown around the text"],
-    [/[\u00A0\u2000-\u200F\u202F\u3000\uFEFF]/, "replace the non-breaking or invisible space by a plain one"],
-    [/[“”„‘’]|^ *[–—•]/, "replace the typographic quotation marks or dashes by plain ones"],
+    [ODD_SPACE, "replace the non-breaking or invisible space by a plain one"],
+    [/[“”„‘’]|^ *[–—•]/, "replace the typographic quotation marks or typographic dashes by plain ones"],
 ];
 
 const yamlHints: readonly Hint[] = [
     ...pastedHints,
     [/^ *\t/, "indent with spaces, not with tabs"],
-    [/(: +|- +|[[,] *)([*@%`]|\{\{)|[[{,][^"'\s,]*( [^"'\s,]*){0,2}(\$\{|\w\[)/, QUOTE],
+    [/(: +|- +|[[,] *)([*@%`]|\{\{)|[[{,][^"'\s,]*( [^"'\s,]*){0,2}(\$\{|[\w.-]\[)/, QUOTE],
 ];
 
-const ALIGN = "check the indentation, brackets and quotation marks of this line and of those above it";
+const ALIGN = "check the indentation, brackets and quotation marks of this line and its neighbours";
 
 const yamlFixes: Partial<Record<ErrorCode, string>> = {
     BAD_DQ_ESCAPE: "write a backslash as \\\\, or use single quotation marks",
@@ -50,8 +52,11 @@ const jsonFixes: Readonly<Record<string, string>> = {
 };
 
 function makeFault(text: string, offset: number, message: string, hints: readonly Hint[], fix: string): SourceFault {
-    const line = lineAt(text, Math.min(offset, text.trimEnd().length));
-    const written = text.split("\n", line)[line - 1]?.slice(0, 2000) ?? "";
+    const noticed = lineAt(text, Math.min(offset, text.trimEnd().length));
+    const lines = text.split("\n", noticed);
+    // Nobody could find it by looking.
+    const line = ODD_SPACE.test(lines[noticed - 2] ?? "") ? noticed - 1 : noticed;
+    const written = lines[line - 1]?.slice(0, 2000) ?? "";
     return syntaxFault(line, message, hints.find(([pattern]) => pattern.test(written))?.[1] ?? fix);
 }
 
@@ -64,11 +69,13 @@ export function findYamlFault(text: string, document: Document): SourceFault | u
     if (error === undefined) return undefined;
     const { code, pos } = error;
     if (document.errors.some((one) => one.code === "RESOURCE_EXHAUSTION")) return depthFault(lineAt(text, pos[0]));
+    const unclosed = /^Missing closing (.)quote/.exec(error.message)?.[1];
     // Errors about an entry may point at the blank lines and comments before it.
-    const skipped = code === "MISSING_CHAR" ? 0 : (/^(?:\s|#.*)*/.exec(text.slice(pos[0]))?.[0].length ?? 0);
+    const skipped = /^(?:\s|#.*)*/.exec(text.slice(pos[0]))?.[0].length ?? 0;
+    const offset = unclosed === undefined ? pos[0] + skipped : text.lastIndexOf(unclosed, pos[0] - 1);
     // The parser quotes the text after a colon.
     const message = error.message.replace(/: .*/s, "").replace(/^[A-Z](?![A-Z])/, (first) => first.toLowerCase());
-    return makeFault(text, pos[0] + skipped, message, yamlHints, yamlFixes[code] ?? ALIGN);
+    return makeFault(text, offset, message, yamlHints, yamlFixes[code] ?? ALIGN);
 }
 
 /** `JSON.parse` gives no position for some errors, and quotes the text. @returns undefined for valid JSON */

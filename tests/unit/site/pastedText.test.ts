@@ -226,22 +226,20 @@ describe("limits", () => {
         expect(formatIssues(checkCase([STACK, right, typed, 0, ""]).errors)).toContain(expected);
     });
 
-    const constrained = (operator: string, pattern: string): string => {
-        const { errors, warnings } = checkWith({
+    const constrained = (operator: string, pattern: string) => {
+        return checkWith({
             [STACK]: samples[STACK]?.replace("kind: bareMetal,", `$& hostname: "${"a".repeat(40)}[1-3]",`) ?? "",
             [APP]: `${samples[APP]}constraints: [[hostname, ${operator}, "${pattern}"]]\n`,
         });
-        return formatIssues([...errors, ...warnings]);
     };
 
     test("a constraint's pattern cannot take exponential time", () => {
-        expect(constrained("LIKE", "([a-z0-9]+.?)+[.]test")).toMatch(/web.yaml.*no (declared )?agent/s);
+        const { errors, warnings } = constrained("LIKE", "([a-z0-9]+.?)+[.]test");
+        expect(formatIssues([...errors, ...warnings])).toMatch(/web.yaml.*no (declared )?agent/s);
     });
 
     test.each(["LIKE", "UNLIKE"])("%s with a pattern that only Java reads is left to the server", (operator) => {
-        expect(constrained(operator, "(?!b).*").match(/^(error|warning) \w+/gm)).toEqual([
-            "warning CONSTRAINT_UNCHECKED",
-        ]);
+        expect(constrained(operator, "(?!b).*")).toMatchObject({ errors: [], warnings: [{ code: "CONSTRAINT_UNCHECKED" }] });
     });
 
     test("aliases cannot repeat a long text without end", () => {
