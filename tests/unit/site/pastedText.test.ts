@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { currentEnvironment, readCloudsFile } from "../../../clients/openstack/cloudFiles";
 import { findPulumiProject } from "../../../clients/pulumiProject";
+import { checkApp } from "../../../definitions/marathon/checkApp";
 import { formatIssues, type Issue, planSiteWork } from "../../../site";
 import { planStackFile } from "../../../stack/location";
 
@@ -239,7 +240,9 @@ describe("limits", () => {
     });
 
     test.each(["LIKE", "UNLIKE"])("%s with a pattern that only Java reads is left to the server", (operator) => {
-        expect(constrained(operator, "(?!b).*")).toMatchObject({ errors: [], warnings: [{ code: "CONSTRAINT_UNCHECKED" }] });
+        expect(constrained(operator, "(?!b).*").errors).toEqual([]);
+        const app = { id: "/a", cmd: "serve", constraints: [["hostname", operator, "(?!b).*"]] };
+        expect(checkApp(app, { role: "*", features: [] }).map(({ code }) => code)).toContain("CONSTRAINT_UNCHECKED");
     });
 
     test("aliases cannot repeat a long text without end", () => {
