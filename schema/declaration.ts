@@ -1398,9 +1398,9 @@ export type SiteDeclaration = {
             cctools?: string | undefined;
             /** Managers and workers authenticate to each other with a generated password. @default true */
             authentication?: boolean | undefined;
-            /** Campaigns encrypt their connections to workers, and fail if their CCTools is older than 7.4. Default: true for campaigns with `credentials`; others encrypt if they can and have `ownWorkers`, unless `masters.tls` is false. */
+            /** Campaigns encrypt their connections to workers, and fail if their CCTools is older than 7.4. Default: those with `ownWorkers` encrypt if they can, unless `masters.tls` is false. Credentials never take this way. */
             tls?: boolean | undefined;
-            /** File from which workers read this password. `up` writes it on the agents of the site's pools; put it on other agents yourself. Default: `/etc/mesos-workers/password` with Docker's containerizer; otherwise Mesos passes the password in the workers' environment. */
+            /** File from which workers read this password. `up` writes it on the agents of the site's pools; put it on other agents yourself. Default: `/etc/mesos-workers/password`; with `existing` masters, set this or `pools`. */
             passwordFileOnAgents?: string | undefined;
             /** Regular expression for the names of the projects that get workers. @default ".*" */
             projects?: string | undefined;

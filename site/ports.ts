@@ -66,6 +66,8 @@ export interface Page {
     readonly isFront?: true;
     /** Package managers read what is below this path, so that never needs a login. @default - none */
     readonly publicPath?: string;
+    /** Tasks fetch secrets from it, so it offers HTTPS even with `pages.tls: false`. @default false */
+    readonly servesSecrets?: boolean;
     /** Groups whose members may do what its token allows. @default - none */
     readonly owners?: readonly string[] | undefined;
     /** Of the field that names them. */

@@ -150,11 +150,12 @@ function balancerCertificates({ site, hosts }: Hosts): CertificatePlan[] {
 
 /** Each page has its own, and the load balancers have one with which they call the pages. */
 function pageCertificates({ site, hosts }: Hosts): CertificatePlan[] {
-    if (site.pages?.tls === undefined) return [];
+    const { tls, domain } = site.pages ?? {};
+    const pages = listPlacedPages(site).filter(({ servesSecrets }) => tls !== undefined || servesSecrets === true);
     const days = lifetimeDays(site);
-    const balancers = site.pages.domain === undefined ? [] : (site.loadBalancer?.hosts ?? []);
+    const balancers = tls === undefined || domain === undefined ? [] : (site.loadBalancer?.hosts ?? []);
     return [
-        ...listPlacedPages(site).flatMap((page) =>
+        ...pages.flatMap((page) =>
             resolveMembers(page.hostNames, hosts).map(({ name, address }) => ({
                 name: pageCertificate(page.name, name),
                 names: [...new Set([address, name, pageCertificateName(page.name)])],

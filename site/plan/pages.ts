@@ -66,12 +66,12 @@ export const listBalancedPages = (site: SiteConfig, domain: string, hosts: Hosts
     }));
 
 function planAccessFiles({ pages }: SiteConfig, page: PlacedPage, host: string): HostSpec["files"] {
-    if (pages?.tls === undefined) return {};
+    if (pages?.tls === undefined && page.servesSecrets !== true) return {};
     const { port, user, owners = [], publicPath } = page;
-    const { login } = pages;
+    const login = pages?.login;
     const access: PageAccess = {
-        requiresTls: pages.tls.mode === "required",
-        isBehindBalancers: pages.domain !== undefined,
+        requiresTls: pages?.tls?.mode === "required",
+        isBehindBalancers: pages?.domain !== undefined,
         groups: login && { readers: login.readers, owners },
         publicPath,
     };

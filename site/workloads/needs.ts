@@ -115,6 +115,8 @@ export interface ManagerNeed {
     readonly port: number;
     /** Of workers that serve only this manager. @default - it takes the site's */
     readonly passwordSecret?: string | undefined;
+    /** Its tasks need the site's authority to fetch them. */
+    readonly hasCredentials: boolean;
 }
 
 /** A task that starts other tasks as a framework of Mesos. It serves `status.json` with what waits for room, as the site's frameworks do. */

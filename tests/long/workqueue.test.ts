@@ -101,9 +101,7 @@ test("a job of one campaign can neither read another's credential nor take its t
     };
     const start = async (count: number, ...names: (keyof typeof productions)[]): Promise<void> => {
         declareWork(jobs, 9, (site) => {
-            const workloads = site["workloads"] as { productions: object; workQueue: object };
-            // Debian's CCTools cannot encrypt the robot's token.
-            Object.assign(workloads.workQueue, { tls: false });
+            const workloads = site["workloads"] as { productions: object };
             Object.assign(workloads.productions, Object.fromEntries(names.map((name) => [name, productions[name]])));
         });
         await up();

@@ -5,6 +5,8 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { makeAuthority, makeCertificate } from "../../clients/x509/issue";
+import { pagePaths } from "../../programs/pages/settings";
 import { writeText } from "../../programs/service/files";
 import type { Status, Summary } from "../../workloads/campaigns/program/api";
 import { bundlePath } from "./bundles";
@@ -80,6 +82,17 @@ export class CampaignBed {
         return this.path(name);
     }
 
+    /** Gives the page a certificate, and the workers its authority. Credentials need both. */
+    public async offerHttps(): Promise<void> {
+        const subject = { organisation: "test", name: "page", names: ["127.0.0.1"], days: 1 };
+        const authority = await makeAuthority({ ...subject, name: "authority" }, Date.now());
+        const { key, certificate } = await makeCertificate(subject, authority, Date.now());
+        const paths = pagePaths(this.statusPort, this.dir);
+        writeText(paths.access, JSON.stringify({ requiresTls: false, isBehindBalancers: false }));
+        writeText(paths.key, `${key}${certificate}`);
+        for (const file of [paths.authorities, this.path("site.pem")]) writeText(file, authority.certificate);
+    }
+
     /** A program that runs picks the change up. */
     public declare(work: object, more: object = {}): void {
         const { port, statusPort } = this;
@@ -135,6 +148,8 @@ export class CampaignBed {
             BED: this.dir,
             no_proxy: "*",
             WORKER_HOST_CACHE: this.path(`${host}.cache`),
+            WORKER_PASSWORD_FILE: this.path("password"),
+            WORKER_AUTHORITIES_FILE: this.path("site.pem"),
             ...environment,
         };
         this.workers.set(

@@ -21,7 +21,7 @@ import { checkCvmfsPaths } from "./prerequisites";
 import { type Resources, seedsOf, type Work } from "./program/settings";
 import { workFaults } from "./program/faults";
 import { listStages } from "./program/stages";
-import { checkEncryption } from "./encryption";
+import { checkCredentials } from "./encryption";
 import { checkOwnWorkers } from "./separation";
 
 /** The resources of each kind of task, by the path that declares them. */
@@ -159,8 +159,8 @@ export function checkCampaigns({ site }: CheckInput, report: Report): void {
     for (const campaign of listCampaigns(site)) {
         checkCampaign(campaign, site, report);
         checkOwnWorkers(site, campaign, report);
+        checkCredentials(site, campaign, report);
     }
-    checkEncryption(site, report);
     checkSeeds(site, report);
     checkFolders(site, report);
     checkImages(site, report);

@@ -20,6 +20,7 @@ import {
     type DeclaredCampaign,
     findPasswordSecret,
     findPort,
+    hasCredentials,
     listCampaigns,
     listCopies,
     planCampaigns,
@@ -67,6 +68,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
                     title: `${kind === "validations" ? "validation" : "production"} ${name}`,
                     name: campaignProjectName(kind, name),
                     user: site.workloads.workQueue?.systemUser ?? "",
+                    servesSecrets: hasCredentials({ config }),
                     owners: config.owners,
                     ownersPath: formatPath(["workloads", kind, name, "owners"]),
                 },
@@ -95,6 +97,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
         host: campaign.config.host,
         port: portOf(site, campaign, "port"),
         passwordSecret: findPasswordSecret(site, campaign),
+        hasCredentials: hasCredentials(campaign),
     }));
     return {
         plainSecrets: listPlainSecrets(site),

@@ -16,8 +16,8 @@ import { planProgram } from "../../site/workloads/hostProgram";
 import type { ListParser, SiteFile } from "../../site/workloads/needs";
 import { resolveRelease } from "../builds/plan/chains";
 import { chainKeySecret } from "../builds/plan/logins";
+import { workQueuePasswordSecret } from "../workQueue/agentFiles";
 import { cctoolsPackage, cctoolsProgram } from "../workQueue/cctools";
-import { workQueuePasswordSecret } from "../workQueue/passwordFile";
 import { catalogAddresses, type WorkQueueConfig, workQueueUrls } from "../workQueue/plan";
 import { describeWorkerEnvironment } from "../workQueue/program/workerEnvironment";
 import { planHandOver } from "./handOver";
@@ -75,13 +75,13 @@ export const findPasswordSecret = (site: SiteConfig, campaign: DeclaredCampaign)
         ? `campaign-${campaignProjectName(campaign.kind, campaign.name)}-password`
         : undefined;
 
-export const hasCredentials = ({ config }: DeclaredCampaign): boolean => (config.credentials ?? []).length > 0;
+export const hasCredentials = ({ config }: Pick<DeclaredCampaign, "config">): boolean =>
+    (config.credentials ?? []).length > 0;
 
 /** Workers that somebody starts by hand need an option for TLS, so a campaign that may have some encrypts only if it must. */
 export function chooseTls(site: SiteConfig, campaign: DeclaredCampaign): Campaign["tls"] {
     const declared = site.workloads.workQueue?.tls;
     if (declared !== undefined) return declared ? "required" : undefined;
-    if (hasCredentials(campaign)) return "required";
     return site.masters.tls !== undefined && hasOwnWorkers(site, campaign) ? "wanted" : undefined;
 }
 

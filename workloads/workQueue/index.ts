@@ -7,11 +7,11 @@ import type { SiteConfig } from "../../site/schema";
 import { placeFramework } from "../../site/workloads/frameworkHosts";
 import type { Needs } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
+import { withAgentFiles } from "./agentFiles";
 import { withCctoolsWorkers } from "./cctools";
 import { checkWorkQueue } from "./checks";
 import { withHostCache } from "./hostCache";
 import { listAllowedUsers, withOwnWorkers } from "./ownWorkers";
-import { withPasswordFile } from "./passwordFile";
 import { planWorkQueue, type WorkQueueConfig, workQueueSecrets } from "./plan";
 import { listCctoolsPrerequisites } from "./prerequisites";
 import { takesTurns } from "./program/settings";
@@ -83,6 +83,6 @@ export const workQueue: Workload = {
         return { workQueue: config && planWorkQueue(config, context) };
     },
     extendAgent: ({ site }, pool, agent) =>
-        withOwnWorkers(site, pool, withHostCache(site, pool, withPasswordFile(site, pool, agent))),
+        withOwnWorkers(site, pool, withHostCache(site, pool, withAgentFiles(site, pool, agent))),
     listParts,
 };

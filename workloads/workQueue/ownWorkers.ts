@@ -12,8 +12,8 @@ import type { HostSpec, ManagedDirectory, ManagedFile } from "../../site/plan/ty
 import type { SiteConfig } from "../../site/schema";
 import { frameworkPaths } from "../../site/workloads/frameworkHosts";
 import { listNeeds } from "../../site/workloads/workload";
+import { PASSWORD_DIR } from "./agentFiles";
 import { HOST_CACHE } from "./hostCache";
-import { PASSWORD_DIR } from "./passwordFile";
 import type { OwnWorkers } from "./program/records";
 import hostProgram from "./program.json";
 
@@ -84,7 +84,6 @@ function planAgentParts(site: SiteConfig): AgentParts {
         users.push({ name: user });
         directories[PASSWORD_DIR] = directories[CACHES] = managedDirectory();
         directories[hostCache] = managedDirectory(user, "0700");
-        // A variable would pass through Mesos, which shows it in the process list.
         files[passwordFileOnAgents] = managedFile(secretMark(passwordSecret), "0600", user);
         files["/etc/tmpfiles.d/mesos-workers.d.conf"] = managedFile(`e ${CACHES}/* - - - 1d\n`);
     }

@@ -12,10 +12,10 @@ import type { SiteConfig } from "../../site/schema";
 import { frameworkPaths, frameworkSettings, planFramework } from "../../site/workloads/frameworkHosts";
 import { listPoolHostnames, planSharing } from "../../site/workloads/sharing";
 import { listNeeds } from "../../site/workloads/workload";
+import { authoritiesFileOnAgents, passwordFileOnAgents, workQueuePasswordSecret } from "./agentFiles";
 import { cctoolsPackage, cctoolsProgram } from "./cctools";
 import { HOST_CACHE } from "./hostCache";
 import { describeOwnWorkers } from "./ownWorkers";
-import { passwordFileOnAgents, workQueuePasswordSecret } from "./passwordFile";
 import type { DeclaredManager } from "./program/records";
 import { type ConfigText, usesDocker } from "./program/settings";
 import hostProgram from "./program.json";
@@ -52,6 +52,7 @@ export function workQueueSettings(
         roles: Object.keys(config.roles).length === 0 ? undefined : config.roles,
         passwordFile: config.authentication ? passwordFile : undefined,
         passwordFileOnAgents: passwordFileOnAgents(site, config),
+        authoritiesFileOnAgents: authoritiesFileOnAgents(site, config),
         pollSec: config.pollSec,
         sizes: config.sizes,
         ceiling: config.ceiling,

@@ -43,10 +43,10 @@ const workQueueSchema = z
             .boolean()
             .optional()
             .describe(
-                "Campaigns encrypt their connections to workers, and fail if their CCTools is older than 7.4. Default: true for campaigns with `credentials`; others encrypt if they can and have `ownWorkers`, unless `masters.tls` is false.",
+                "Campaigns encrypt their connections to workers, and fail if their CCTools is older than 7.4. Default: those with `ownWorkers` encrypt if they can, unless `masters.tls` is false. Credentials never take this way.",
             ),
         passwordFileOnAgents: absolutePath(
-            "File from which workers read this password. `up` writes it on the agents of the site's pools; put it on other agents yourself. Default: `/etc/mesos-workers/password` with Docker's containerizer; otherwise Mesos passes the password in the workers' environment.",
+            "File from which workers read this password. `up` writes it on the agents of the site's pools; put it on other agents yourself. Default: `/etc/mesos-workers/password`; with `existing` masters, set this or `pools`.",
         ).optional(),
         projects: nonEmptyText("Regular expression for the names of the projects that get workers.").default(".*"),
         roles: z

@@ -35,6 +35,7 @@ export async function beFramework(master: string, bin: string): Promise<void> {
         user: "root",
         catalogs: [CATALOG],
         passwordFile: resolve("password"),
+        passwordFileOnAgents: resolve("password"),
     };
     const sizes = [{ name: "small", memMiB: 2000, diskMiB: 1000 }];
     const config = readConfig(JSON.stringify({ ...settings, sizes, worker: join(bin, "work_queue_worker") }));

@@ -117,7 +117,6 @@ export class Workers {
             return {
                 project,
                 manager,
-                hasAnswered: true,
                 queue,
                 jobs,
                 groups: [{ size, count: waiting + jobs.length }],

@@ -180,10 +180,4 @@ describe("a deployed site", () => {
             "loadBalancer.tls": [false, { port: 8443 }],
         });
     });
-
-    test("does not stop a campaign whose credentials have travelled in plain text", () => {
-        const credentials = { "workloads productions mc credentials": [{ file: "/etc/grid/proxy.pem" }] };
-        const deployed = record({ ...credentials, "workloads workQueue tls": false });
-        expect(upgrade(deployed, credentials).refused).toEqual({ "workloads.workQueue.tls": [false, true] });
-    });
 });

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Moves large files from and to the campaign's host over HTTP; transfers.ts is the server.
-# A task that lacks curl, or cannot reach that server, notes "indirect". Work Queue then moves its files, which holds the manager up.
+# Moves credentials and large files from and to the campaign's host over HTTP; transfers.ts is the server.
+# A task that lacks curl, or cannot reach that server, notes "indirect". Work Queue then moves its large files, which holds the manager up.
 # shellcheck disable=SC2154
 
 # NAME OPTION... Sets $_code. The URL is the attempt's permission, so it stays out of the process list.
@@ -32,6 +32,17 @@ _fetch() {
     _note indirect
     _note unfetched
     _fail 69 "$2 could not be fetched from the campaign's host"
+}
+
+# VARIABLE. Work Queue may lack TLS and verifies no certificate, so the password and the authority are those that `up` has put on the agent.
+# inbox.py derives the same name.
+_use_credential() {
+    [ -r "${WORKER_PASSWORD_FILE:-}" ] && [ -r "${WORKER_AUTHORITIES_FILE:-}" ] ||
+        _fail 78 "this worker cannot fetch credentials: WORKER_PASSWORD_FILE and WORKER_AUTHORITIES_FILE must name files that it can read"
+    _login=$({ echo "${_attempt_url##*/} $1" && cat "$WORKER_PASSWORD_FILE"; } | sha256sum)
+    (umask 077 && _ask_campaign "${_login%% *}" --proto =https --cacert "$WORKER_AUTHORITIES_FILE" --output "_credential-$1") ||
+        _fail 69 "the credential $1 could not be fetched from ${_attempt_url%/transfers/*}; that needs curl, and HTTPS with a certificate of the site's authority"
+    export "$1=$PWD/_credential-$1"
 }
 
 # NAME ENTRY KIB. One task of a host fetches, and the others wait for it.

@@ -1,4 +1,4 @@
-/** Credentials that travel with tasks. They are no part of a run's identity, and may be renewed while it runs. */
+/** Credentials that tasks fetch. They are no part of a run's identity, and may be renewed while it runs. */
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { asObject } from "../../../common/json";
@@ -40,7 +40,7 @@ function remainingHours(text: string, nowMs: number): number {
     return (expirySec - nowMs / 1000) / 3600;
 }
 
-/** The checked copies that Work Queue sends with each task. */
+/** The checked copies that each task fetches when it starts. */
 export class CredentialCopies {
     /** Results of the last {@link refresh}. */
     public troubles: readonly string[] = [];
@@ -57,6 +57,7 @@ export class CredentialCopies {
     private copy(campaign: Campaign, credential: TaskCredential, nowMs: number): string | undefined {
         const { file, variable } = credential;
         try {
+            if (campaign.passwordFile === undefined) throw new Error("tasks need a password to fetch it");
             const text = readCredential(projectOf(campaign), file);
             const remaining = remainingHours(text, nowMs);
             if (remaining <= 0) return `${file} has expired; renew it`;

@@ -149,10 +149,6 @@ export function listWarnings(progress: Progress, campaign: Campaign): string[] {
     const hasFailedEverywhere = progress.summary?.tasks.done === 0;
     const warnings = hasFailedEverywhere ? [] : avoided.map(({ host, reason }) => `${host} is avoided: ${reason}`);
     if (progress.summary === undefined) warnings.push(...listConcerns(progress, campaign));
-    if (progress.lacksTls)
-        warnings.push(
-            "its tasks travel in plain text, because its CCTools cannot encrypt; name version 7.4 or later in workloads.workQueue.cctools",
-        );
     if (progress.surplus > 0)
         warnings.push(
             `results/ also has the results of ${formatCount(progress.surplus, "job")} beyond \`jobs\`, which the summary and the merge leave out`,

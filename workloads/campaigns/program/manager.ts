@@ -65,8 +65,6 @@ export interface Progress extends Pick<Status, "tasks" | "stages" | "running" | 
     readonly oversized?: { readonly task: string; readonly neededMiB: number; readonly workerMiB: number };
     /** The latest failure to reach the remote storage, while tasks wait for it. */
     readonly outage?: string | undefined;
-    /** TLS is wanted, and the library lacks it. */
-    readonly lacksTls: boolean;
     /** Hosts whose tasks could not reach the campaign's HTTP server. */
     readonly indirectHosts: readonly string[];
 }

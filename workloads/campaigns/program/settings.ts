@@ -72,7 +72,7 @@ const taskCredential = z
                 "No task starts with less validity than this; hours. Default: 1 hour for a proxy, 5 minutes for a token.",
             ),
     })
-    .describe("A credential that is sent with each task.");
+    .describe("A credential that each task fetches by HTTPS.");
 
 /** Without a login or a query, which could carry secrets into logs. */
 const XROOTD_URL = /^x?roots?:\/\/(?:[\w.-]+|\[[\da-fA-F:]+\])(?::\d{1,5})?\/\/[^\s'"?\\]*$/;

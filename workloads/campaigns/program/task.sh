@@ -37,12 +37,6 @@ _accept_worker() {
     esac
 }
 
-# VARIABLE FILE
-_use_credential() {
-    chmod 600 "$2" || exit
-    export "$1=$PWD/$2"
-}
-
 # SECONDS SETTING PATH...
 _wait_for() {
     _limit=$1 _setting=$2 _deadline=$(($(date +%s) + $1))

@@ -10,8 +10,6 @@ import type { Worker } from "./workers";
 export interface Backlog {
     readonly project: string;
     readonly manager: Manager;
-    /** Whether the framework has ever reached the manager. */
-    readonly hasAnswered: boolean;
     /** The framework's last question has got no answer in time. @default false */
     readonly isSilent?: boolean;
     readonly queue: Queue;

@@ -10,7 +10,7 @@ import { isBlocked, isBlockLifted } from "./blockedHosts";
 import { type Backlog, computeDemand, type Demand, type Misfit, missingWorkers, workerKey } from "./demand";
 import type { MissingWorkers } from "./placing";
 import { ACCEPTED_MS, ProjectFaults } from "./projectFaults";
-import { managerId } from "./records";
+import { type Manager, managerId } from "./records";
 import { type Config, roleOfProject, rolesOf } from "./settings";
 import {
     couldNotRun,
@@ -128,6 +128,15 @@ export abstract class DemandTracker extends TaskTracker<Worker, MissingWorkers> 
     /** That of any of the project's managers: all need the same kind of worker. */
     public backlogOf(project: string): Backlog | undefined {
         return this.backlogs.find((backlog) => backlog.project === project);
+    }
+
+    /** For a new worker of a project that needs one. Managers of the same name take turns while they have waiting tasks. */
+    public chooseManager(project: string): Manager {
+        const all = this.backlogsByProject.get(project) ?? [];
+        const waiting = all.filter(({ queue }) => queue.waiting > 0);
+        const backlog = waiting[this.counters.launched % waiting.length] ?? all[0];
+        if (backlog === undefined) throw new Error(`${project} has no manager`);
+        return backlog.manager;
     }
 
     /** A message for each project whose workers cannot serve it. */
@@ -271,7 +280,7 @@ export abstract class DemandTracker extends TaskTracker<Worker, MissingWorkers> 
         const backlog = this.backlogOf(worker.project);
         const faults = this.faults.get(worker.project);
         if (backlog === undefined || faults === undefined) return wasIncompatible(status) || couldNotRun(status);
-        const { manager, hasAnswered } = backlog;
+        const { manager } = backlog;
         const { command, container, isDefault } = chooseWorkerProgram(this.config, worker.project, manager.system);
         const program = container === undefined ? command : `${command} in ${container.image}`;
         const software = describeSoftware(manager);
@@ -295,13 +304,6 @@ export abstract class DemandTracker extends TaskTracker<Worker, MissingWorkers> 
             current?.addFailure({
                 ...failure,
                 message: `${program} cannot be run (see worker.log in a worker's sandbox); ${fix}`,
-            });
-            return true;
-        }
-        if (endedWithoutManager(status) && !hasAnswered) {
-            current?.addFailure({
-                ...failure,
-                message: `workers cannot reach the manager at ${manager.addresses.join(" or ")}`,
             });
             return true;
         }

@@ -72,19 +72,11 @@ export class WorkQueueFramework extends TaskFramework<Worker, MissingWorkers, Wo
     }
 
     protected describeTask(id: string, { project, size }: MissingWorkers): TaskDescription {
-        const { config, password } = this.parts;
+        const { config } = this.parts;
         const nowMs = Date.now();
         const onHost = this.tracker.mayHaveHostCache(id, nowMs) ? config : { ...config, hostCache: undefined };
-        const manager = this.tracker.backlogOf(project)?.manager;
-        return describeWorkerTask(
-            id,
-            project,
-            size,
-            onHost,
-            password,
-            manager,
-            this.delays.takeDelaySec(project, nowMs),
-        );
+        const manager = this.tracker.chooseManager(project);
+        return describeWorkerTask(id, project, size, onHost, manager, this.delays.takeDelaySec(project, nowMs));
     }
 
     protected summaryLines(): ReadonlyMap<string, string> {

@@ -5,7 +5,6 @@ import { HeldBack } from "./heldBack";
 import type { JobLedger } from "./jobs";
 import { askManager, ManagerError } from "./managers";
 import {
-    estimateGroups,
     groupQueue,
     isPlaceholder,
     isStatusOf,
@@ -33,13 +32,10 @@ const LAST_REPORT_MS = 5000;
 
 export interface ManagerReport {
     readonly manager: Manager;
-    /** Where the manager has answered, otherwise where the catalog has seen it. */
-    readonly address: string;
     /** Its waiting tasks include those that a campaign holds back. */
     readonly queue: Queue;
     /** Undefined if the manager is to get no workers. */
     readonly groups?: readonly TaskGroup[] | undefined;
-    readonly hasAnswered: boolean;
     readonly ledger: JobLedger;
     readonly error?: string | undefined;
 }
@@ -47,7 +43,6 @@ export interface ManagerReport {
 interface Answer {
     readonly address: string;
     readonly queue: Queue;
-    readonly timeMs: number;
 }
 
 interface TaskList {
@@ -104,23 +99,11 @@ export class ManagerWatcher {
         const heardMs = manager.heardSec * 1000;
         // A manager that refuses connections but keeps reporting is behind a router or a firewall.
         if (failure?.kind === "gone" && heardMs < refusedSinceMs + LAST_REPORT_MS) return undefined;
-        const address = answer?.address ?? manager.address;
-        const report = {
-            manager,
-            address,
-            hasAnswered: answer !== undefined,
-            error: failure?.message,
-            ledger: this.ledger,
-        };
-        // Workers with a campaign's password go only to a manager that has shown that it knows it, and for the tasks that it has named.
-        const isProtected = manager.declared?.own !== undefined;
-        if (failure?.kind === "password" || (isProtected && answer === undefined)) {
+        const report = { manager, error: failure?.message, ledger: this.ledger };
+        // Anybody can write a record. So workers go only to a manager that has proved the password, and for the tasks that it has named.
+        if (answer === undefined)
             return { ...report, queue: { ...manager.queue, waiting: 0, onWorkers: 0, workersConnected: 0 } };
-        }
-        const isAnswerNewer =
-            answer !== undefined && (isProtected || failure === undefined || answer.timeMs >= heardMs);
-        const queue = isAnswerNewer ? answer.queue : manager.queue;
-        return { ...report, ...this.countTasks(queue, isAnswerNewer) };
+        return { ...report, manager: { ...manager, address: answer.address }, ...this.countTasks(answer.queue) };
     }
 
     /** @returns undefined unless all tasks are known to have the same size, and to be wanted */
@@ -132,15 +115,13 @@ export class ManagerWatcher {
         return [{ size, count: queue.waiting + queue.onWorkers + this.heldBack.count(queue) }];
     }
 
-    /** @param isListCurrent false if the queue is from a newer record in the catalog */
-    private countTasks(queue: Queue, isListCurrent: boolean): Pick<ManagerReport, "queue" | "groups"> {
+    private countTasks(queue: Queue): Pick<ManagerReport, "queue" | "groups"> {
         const { taskList, heldBack } = this;
-        const withdrawn = isListCurrent ? (taskList?.withdrawn ?? 0) : 0;
+        const withdrawn = taskList?.withdrawn ?? 0;
         const counted = { ...queue, waiting: Math.max(0, queue.waiting - withdrawn) + heldBack.count(queue) };
         const uniform = this.groupWithoutList(queue);
         if (uniform !== undefined) return { queue: counted, groups: uniform };
-        let handed: readonly TaskGroup[] = groupQueue(queue).groups;
-        if (taskList !== undefined) handed = isListCurrent ? taskList.groups : estimateGroups(queue, taskList.groups);
+        const handed = (taskList ?? groupQueue(queue)).groups;
         return { queue: counted, groups: [...handed, ...heldBack.group(queue, handed)] };
     }
 
@@ -149,7 +130,7 @@ export class ManagerWatcher {
         const known = this.failure === undefined ? this.answer?.address : undefined;
         const addresses = known === undefined ? manager.addresses : [known];
         try {
-            this.answer = await Promise.any(addresses.map((address) => this.askForQueue(manager, address)));
+            this.answer = await this.askInOrder(manager, addresses);
             this.failure = undefined;
             this.refusedSinceMs = undefined;
             const { queue, address } = this.answer;
@@ -167,10 +148,22 @@ export class ManagerWatcher {
             );
             if (this.failure.kind === "gone") this.refusedSinceMs ??= Date.now();
             // Any program on its host can take the port next.
-            if (this.failure.kind !== "unknown" && manager.declared?.own !== undefined) this.answer = undefined;
+            if (this.failure.kind !== "unknown") this.answer = undefined;
         } finally {
             this.isAsking = false;
         }
+    }
+
+    /**
+     * Workers get the address that answers, so the order counts: one of loopback or of a bridge may lead there only from this host.
+     * @throws {AggregateError} with an error for each address
+     */
+    private async askInOrder(manager: Manager, addresses: readonly string[]): Promise<Answer> {
+        const answers = addresses.map((address) => this.askForQueue(manager, address));
+        const anyAnswer = Promise.any(answers);
+        await anyAnswer;
+        for (const answer of answers) if ((await answer.catch(() => undefined)) !== undefined) return answer;
+        return anyAnswer;
     }
 
     /** @param errors one for each address */
@@ -202,7 +195,7 @@ export class ManagerWatcher {
         );
         // Ports are reused, and a private address may belong to another host here.
         if (!isStatusOf(manager, status)) throw new ManagerError("gone", `${address}: another manager answers`);
-        return { address, queue: parseQueueStatus(status) ?? manager.queue, timeMs: Date.now() };
+        return { address, queue: parseQueueStatus(status) ?? manager.queue };
     }
 
     /** Lists the tasks one by one, for their ages and for sizes that the sums do not reveal. This is work for the manager, so it is done rarely. */

@@ -46,23 +46,28 @@ export interface ManagerState {
     readonly error?: string | undefined;
 }
 
-/** Workers find managers by name, so a project can have only one kind: that of its oldest manager, preferably one that has answered. */
+/** A record can name another manager's address as its own. That must not count the manager's tasks again. */
+const dropRepeated = (reports: readonly ManagerReport[]): ManagerReport[] => [
+    ...new Map(reports.map((report) => [`${report.manager.project} ${report.manager.address}`, report])).values(),
+];
+
+/** A project has one kind of worker: that of its oldest manager. */
 function excludeConflicts(reports: readonly ManagerReport[]): ManagerReport[] {
     const ranked = reports
         .filter(({ groups }) => groups !== undefined)
-        .sort((a, b) => Number(b.hasAnswered) - Number(a.hasAnswered) || a.manager.startedSec - b.manager.startedSec);
+        .sort((a, b) => a.manager.startedSec - b.manager.startedSec);
     return reports.map((report) => {
         const { manager } = report;
         const first = ranked.find((other) => other.manager.project === manager.project)?.manager ?? manager;
         if (first.system === manager.system && protocolOf(first) === protocolOf(manager)) return report;
-        const error = `${report.address} gets no workers: ${first.address} uses the same project name with ${describeSoftware(first)}; rename one of them`;
+        const error = `${manager.address} gets no workers: ${first.address} uses the same project name with ${describeSoftware(first)}; rename one of them`;
         return { ...report, groups: undefined, error };
     });
 }
 
-const managerState = ({ manager, address, queue, error }: ManagerReport): ManagerState => ({
+const managerState = ({ manager, queue, error }: ManagerReport): ManagerState => ({
     project: manager.project,
-    address,
+    address: manager.address,
     software: describeSoftware(manager),
     waiting: queue.waiting,
     onWorkers: queue.onWorkers,
@@ -106,15 +111,14 @@ export class QueueWatcher {
         }
         const ids = new Set(managers.map(managerId));
         [...this.watchers.keys()].filter((id) => !ids.has(id)).forEach((id) => this.watchers.delete(id));
-        const reports = excludeConflicts(answers.flatMap((answer) => answer ?? []));
+        const reports = excludeConflicts(dropRepeated(answers.flatMap((answer) => answer ?? [])));
         this.managers = [...reports.map(managerState), ...former.map(formerState)];
-        return reports.flatMap(({ manager, hasAnswered, queue, groups, ledger, error }) =>
+        return reports.flatMap(({ manager, queue, groups, ledger, error }) =>
             groups === undefined
                 ? []
                 : {
                       project: manager.project,
                       manager,
-                      hasAnswered,
                       isSilent: error !== undefined,
                       queue,
                       groups,

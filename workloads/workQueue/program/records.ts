@@ -16,6 +16,7 @@ const SYSTEMS = new Map<string, System>([
 const DIMENSIONS = ["cores", "memMiB", "diskMiB", "gpus"] as const;
 const MAX_INTERFACES = 16;
 const MAX_BLOCKED_HOSTS = 2000;
+const LOOPBACK = /^(127\.|::1$|localhost$)/;
 const LINK_LOCAL = /^(169\.254\.|fe80:)/i;
 
 /** What sets a project's workers apart from all others. */
@@ -38,9 +39,9 @@ export interface DeclaredManager {
 /** A manager as the catalog knows it. */
 export interface Manager extends Software {
     readonly project: string;
-    /** `host:port` at which the catalog has seen it. */
+    /** `host:port` at which the catalog has seen it; in a report, where it has answered. */
     readonly address: string;
-    /** This address, and all others that its workers try. */
+    /** This address and the others that it announces, with those of loopback last. */
     readonly addresses: readonly string[];
     /** Seconds since 1970. */
     readonly startedSec: number;
@@ -137,19 +138,15 @@ export function parseQueue(record: Readonly<Record<string, unknown>>): Queue {
 /** Differs after a restart of the manager. */
 export const managerId = ({ address, startedSec }: Manager): string => `${address} ${startedSec}`;
 
-/** Hosts that CCTools' workers try besides the one that the catalog has seen. */
+/** Hosts that a manager announces besides the one that the catalog has seen. */
 function parseOtherHosts(record: JsonObject): string[] {
     if (record["manager_preferred_connection"] === "by_hostname") return [asString(record["name"])].filter(Boolean);
+    if (record["manager_preferred_connection"] === "by_apparent_ip") return [];
     // The field is `address` since 7.9.
-    return parseInterfaces(record)
+    return objectsIn(record["network_interfaces"])
         .map(({ address, host }) => asString(address ?? host))
         .filter((host) => isIP(host) !== 0 && !LINK_LOCAL.test(host))
         .slice(0, MAX_INTERFACES);
-}
-
-function parseInterfaces(record: JsonObject): readonly JsonObject[] {
-    const areIgnored = ["by_hostname", "by_apparent_ip"].includes(asString(record["manager_preferred_connection"]));
-    return areIgnored ? [] : objectsIn(record["network_interfaces"]);
 }
 
 function parseSoftware(record: JsonObject, system: System): Software {
@@ -162,7 +159,6 @@ function parseSoftware(record: JsonObject, system: System): Software {
         release: isDebian ? DEBIAN : /^7\.\d+/.exec(version)?.[0],
         protocol: parseAmount(record["protocol"]) || undefined,
         tls: record["ssl"] === true,
-        usesInterfaces: parseInterfaces(record).length > 0,
     };
 }
 
@@ -178,7 +174,9 @@ function parseManager(record: JsonObject): Manager | undefined {
         ...parseSoftware(record, system),
         project,
         address: `${host}:${port}`,
-        addresses: [...new Set([host, ...parseOtherHosts(record)])].map((name) => `${name}:${port}`),
+        addresses: [...new Set([host, ...parseOtherHosts(record)])]
+            .sort((a, b) => Number(LOOPBACK.test(a)) - Number(LOOPBACK.test(b)))
+            .map((name) => `${name}:${port}`),
         startedSec: parseAmount(record["starttime"]),
         heardSec: parseAmount(record["lastheardfrom"]),
         priority: record["priority"] === undefined ? undefined : parseAmount(record["priority"]),
@@ -261,15 +259,4 @@ export function groupQueue({ waiting, onWorkers, largest, total }: Queue): { gro
     };
     const size = parseSize(sizeIn("cores"), sizeIn("memMiB"), sizeIn("diskMiB"), sizeIn("gpus"));
     return { groups: [{ size, count }], exact };
-}
-
-/** Scales an older task list to the queue's length. Uses the sums instead if they show that larger tasks have arrived. */
-export function estimateGroups(queue: Queue, listed: readonly TaskGroup[]): TaskGroup[] {
-    const count = queue.waiting + queue.onWorkers;
-    const listedCount = listed.reduce((sum, group) => sum + group.count, 0);
-    const explainsSums = DIMENSIONS.every((name) =>
-        listed.some(({ size }) => (size[name] ?? 0) * count >= queue.total[name]),
-    );
-    if (!explainsSums) return groupQueue(queue).groups;
-    return listed.map((group) => ({ size: group.size, count: Math.ceil((group.count * count) / listedCount) }));
 }

@@ -117,8 +117,10 @@ const schema = z
         roles: z.record(roleSchema, patternSchema).default({}),
         /** File with the managers' password, mode 0600. */
         passwordFile: pathSchema.optional(),
-        /** File with the password on the agents. @default Mesos passes the password in each worker's environment */
+        /** File with the same password on the agents. */
         passwordFileOnAgents: pathSchema.optional(),
+        /** File on the agents with the authorities that sign the campaigns' certificates. @default jobs get no credentials */
+        authoritiesFileOnAgents: pathSchema.optional(),
         /** JSON file with the `DeclaredManager` of each project that the site runs itself. It may be missing. @default none */
         managersFile: pathSchema.optional(),
         /** A manager that has not reported to a catalog for so long has ended. Managers report every 60 s. */
@@ -159,10 +161,10 @@ const schema = z
         if (passwordFileOnAgents !== undefined && passwordFile === undefined) {
             addFault(["passwordFile"], "required with passwordFileOnAgents: the framework needs the password too");
         }
-        if (passwordFile !== undefined && passwordFileOnAgents === undefined && usesDocker(config)) {
+        if (passwordFile !== undefined && passwordFileOnAgents === undefined) {
             addFault(
                 ["passwordFileOnAgents"],
-                "required with Docker's containerizer, which shows variables in the process list; or use the containerizer mesos",
+                "required, because Mesos would show the password in the process list; put the file on all agents that get workers, or name the stack's own `pools`",
             );
         }
         checkEnvironment(config.environment, addFault);

@@ -4,11 +4,6 @@ mesos_task=$1 life=$2 workspace=$3 incompatible=$4 memory=$5 disk=$6 patience=$7
 shift 9
 trap 'echo $? >.status; kill -USR2 $mesos_task 2>/dev/null' EXIT
 
-if [ -n "${WORK_QUEUE_PASSWORD+set}" ]; then
-    (umask 077 && printf %s "$WORK_QUEUE_PASSWORD" >.work-queue-password) || exit 1
-    unset WORK_QUEUE_PASSWORD
-fi
-
 # A campaign's tasks require this feature of its own workers (admission.py).
 if [ -n "$own_password" ]; then
     chmod go= . 2>/dev/null

@@ -1,5 +1,6 @@
 /** A worker as a Mesos task. */
 import { createHash } from "node:crypto";
+import { dirname } from "node:path/posix";
 import type { TaskStatus } from "../../../clients/scheduler";
 import { quoteForShell } from "../../../common/formats/shell";
 import { omitUndefined } from "../../../common/json";
@@ -12,7 +13,7 @@ import type { Manager, OwnWorkers } from "./records";
 import type { Config } from "./settings";
 import type { Size } from "./sizes";
 import supervisorScript from "./supervisor.sh";
-import { DEBIAN, incompatibleReleases, type Software } from "./versions";
+import { DEBIAN, incompatibleReleases } from "./versions";
 import watchdogsScript from "./watchdogs.sh";
 import { describeWorkerEnvironment } from "./workerEnvironment";
 import { chooseWorkerProgram } from "./workerProgram";
@@ -22,33 +23,26 @@ import { parseWorkerId } from "./workers";
 const LIFE_SPREAD = 0.2;
 /** Time beyond `idleSec` after which a worker without a connection should have exited. */
 const HUNG_SEC = 20;
-const PASSWORD = "WORK_QUEUE_PASSWORD";
 
-/** POSIX regular expression for exactly this name: a worker takes the name of its manager as a pattern. */
-export const exactPattern = (project: string): string => `^${project.replace(/[.[\]{}()*+?^$|\\]/g, "\\$&")}$`;
-
-type KnownManager = Software & Pick<Manager, "declared">;
-
-export function workerArguments(project: string, size: Size, config: Config, manager?: KnownManager): string[] {
-    const { system, declared } = manager ?? {};
+/** The worker goes straight to the address at which the manager has proved the password: anybody can add others to a catalog. */
+export function workerArguments(project: string, size: Size, config: Config, manager: Manager): string[] {
+    const { system, tls, address } = manager;
     const program = chooseWorkerProgram(config, project, system);
-    const { catalogs, idleSec, passwordFile, passwordFileOnAgents } = config;
-    const password = passwordFileOnAgents ?? (passwordFile === undefined ? undefined : ".work-queue-password");
+    const { idleSec, passwordFileOnAgents: password } = config;
+    const colon = address.lastIndexOf(":");
     return [
         program.command,
         // The worker exits with its manager, or after `-t` seconds without a task.
         "--single-shot",
         ...["-t", String(idleSec)],
-        ...(declared === undefined ? ["-C", catalogs.join(","), "-M", exactPattern(project)] : []),
         ...["--cores", String(size.cores)],
         ...["--memory", String(size.memMiB)],
         ...["--disk", String(size.diskMiB)],
         ...["--gpus", String(size.gpus)],
         ...(password === undefined ? [] : ["-P", password]),
         ...program.arguments,
-        // A worker that asks a catalog learns this there.
-        ...(declared !== undefined && manager?.tls === true ? ["--ssl"] : []),
-        ...(declared === undefined ? [] : [declared.host, String(declared.port)]),
+        ...(tls ? ["--ssl"] : []),
+        ...[address.slice(0, colon), address.slice(colon + 1)],
     ];
 }
 
@@ -122,28 +116,27 @@ interface Variable {
     readonly value: string;
 }
 
-function environmentVariables(config: Config, project: string, password?: string): Variable[] {
-    const { environment, hostCache, passwordFileOnAgents } = config;
+function environmentVariables(config: Config, project: string): Variable[] {
     const values = {
-        WORKER_HOST_CACHE: hostCache,
-        ...environment,
+        WORKER_HOST_CACHE: config.hostCache,
+        WORKER_PASSWORD_FILE: config.passwordFileOnAgents,
+        WORKER_AUTHORITIES_FILE: config.authoritiesFileOnAgents,
+        ...config.environment,
         WORKER_ENVIRONMENT: describeWorkerEnvironment(config, project).digest,
     };
-    const variables = Object.entries(omitUndefined(values)).map(([name, value]): Variable => ({ name, value }));
-    // Not of the type SECRET: the agent puts those into the executor's arguments (`--task_environment` in containerizer.cpp).
-    if (password !== undefined && passwordFileOnAgents === undefined)
-        variables.push({ name: PASSWORD, value: password });
-    return variables;
+    return Object.entries(omitUndefined(values)).map(([name, value]) => ({ name, value }));
 }
 
 function containerOf(
     container: Config["container"],
-    { volumes, passwordFileOnAgents: path, hostCache, setsDockerUser }: Config,
+    { volumes, passwordFileOnAgents, authoritiesFileOnAgents, hostCache, setsDockerUser }: Config,
 ): object | undefined {
-    const passwordMount = path === undefined ? [] : [{ host_path: path, container_path: path, mode: "RO" as const }];
+    const readMounts = [passwordFileOnAgents, authoritiesFileOnAgents && dirname(authoritiesFileOnAgents)].flatMap(
+        (path) => (path === undefined ? [] : { host_path: path, container_path: path, mode: "RO" as const }),
+    );
     const cacheMount =
         hostCache === undefined ? [] : [{ host_path: hostCache, container_path: hostCache, mode: "RW" as const }];
-    return containerInfo(container && { ...container, setsDockerUser }, volumes, [...passwordMount, ...cacheMount]);
+    return containerInfo(container && { ...container, setsDockerUser }, volumes, [...readMounts, ...cacheMount]);
 }
 
 /** The workers' user, password and cache in place of the site's. */
@@ -154,25 +147,21 @@ const withOwn = (config: Config, { user, passwordFileOnAgents, hostCache }: OwnW
     hostCache: config.hostCache && hostCache,
 });
 
-/**
- * @param password of the managers that have none of their own
- * @param delaySec before the worker connects
- */
+/** @param delaySec before the worker connects */
 export function describeWorkerTask(
     id: string,
     project: string,
     size: Size,
     siteConfig: Config,
-    password?: string,
-    manager?: KnownManager,
+    manager: Manager,
     delaySec = 0,
 ): TaskDescription {
-    const own = manager?.declared?.own;
+    const own = manager.declared?.own;
     const config = own === undefined ? siteConfig : withOwn(siteConfig, own);
-    const system = manager?.system;
+    const { system } = manager;
     // vine_worker deletes the folder that it is given; work_queue_worker creates its own in there.
     const workspace = system === "TaskVine" ? "workspace" : ".";
-    const incompatible = manager === undefined ? "" : incompatibleReleases(manager).join(" ");
+    const incompatible = incompatibleReleases(manager).join(" ");
     const life = config.lifeSec === undefined ? "" : String(workerLifeSec(id, config.lifeSec));
     const scripts = parseWorkerId(id)?.canFinish === true ? SCRIPTS.finishing : SCRIPTS.other;
     const words = [
@@ -187,7 +176,7 @@ export function describeWorkerTask(
             shell: true,
             value: `${scripts} ${words.map(quoteForShell).join(" ")}`,
             user: config.user,
-            environment: { variables: [...environmentVariables(config, project, password), NOTICE_SETTINGS.variable] },
+            environment: { variables: [...environmentVariables(config, project), NOTICE_SETTINGS.variable] },
         },
         kill_policy: NOTICE_SETTINGS.killPolicy,
         labels: {

@@ -12,8 +12,6 @@ export interface Software {
     /** Reported since 7.12. */
     readonly protocol: number | undefined;
     readonly tls: boolean;
-    /** Whether workers read the record's `network_interfaces`. */
-    readonly usesInterfaces: boolean;
 }
 
 /** Debian's package 9.9. Like every build of the development branch, it reports the version 8.0.0. */
@@ -31,12 +29,11 @@ function createGeneration(protocol: number, firstMinor: number, lastMinor = firs
 
 /**
  * From `work_queue_protocol.h` and `vine_protocol.h` at CCTools' release tags, newest first. 7.1 is left out because its protocol changed in
- * 7.1.6. 7.9 renamed a field of `network_interfaces`: workers on either side of that change crash on the other side's records.
+ * 7.1.6.
  */
 const GENERATIONS: Readonly<Record<System, readonly Generation[]>> = {
     "Work Queue": [
-        createGeneration(11, 9, 17),
-        createGeneration(11, 5, 8),
+        createGeneration(11, 5, 17),
         { protocol: 9, releases: ["7.2", "7.3", "7.4", DEBIAN] },
         createGeneration(8, 0),
     ],
@@ -72,9 +69,8 @@ export function areIncompatible(first: string, second: string): boolean {
 export function incompatibleReleases(manager: Software): string[] {
     const protocol = protocolOf(manager);
     if (protocol === undefined) return [];
-    const own = findGeneration(manager);
     const releases = GENERATIONS[manager.system]
-        .filter((other) => other.protocol !== protocol || (manager.usesInterfaces && other !== own))
+        .filter((other) => other.protocol !== protocol)
         .flatMap((other) => other.releases)
         .filter((release) => release !== manager.release);
     // Debian's worker has no TLS.

@@ -156,10 +156,9 @@ export class WorkerTracker extends DemandTracker implements YieldingTracker {
             this.hostNames.set(id, hostname);
             this.addresses.set(hostname, address.replace(/:\d+$/, ""));
         }
-        // Anyone can announce a project in the catalog, and workers that cannot serve theirs would waste the room.
+        // Workers that cannot serve their project would waste the room.
         const faults = this.describeFaults();
-        const canServe = (project = ""): boolean =>
-            this.backlogOf(project)?.hasAnswered === true && !faults.has(project);
+        const canServe = (project = ""): boolean => this.backlogsByProject.has(project) && !faults.has(project);
         const wanted = this.listWaiting(nowMs).filter(({ project }) => canServe(project));
         const notices = this.yielding.review(survey, occupants, wanted, nowMs);
         if (!this.takesTurns) notices.push(...this.handOver(occupants, canServe, nowMs));

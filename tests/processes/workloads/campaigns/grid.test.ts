@@ -68,6 +68,7 @@ async function startStore(bed: CampaignBed) {
         },
     );
     await once(server.listen(port, "127.0.0.1").unref(), "listening");
+    await bed.offerHttps();
     bed.addWorker("a", 1, { CURL_CA_BUNDLE: bed.path("cert") });
     return { url: `https://127.0.0.1:${port}`, files };
 }
@@ -152,6 +153,7 @@ campaignTest("no job starts without a usable credential, and failures after its 
     const untilHeld = (reason: string) =>
         bed.until(({ state, troubles }) => state === "checking" && troubles.join().includes(reason));
     bed.write("token", "s3cret");
+    await bed.offerHttps();
     await bed.start(work());
     bed.addWorker();
     await untilHeld("neither a proxy");

@@ -3,9 +3,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { chmodSync, readdirSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
-import { makeAuthority, makeCertificate } from "../../../../clients/x509/issue";
-import { pagePaths } from "../../../../programs/pages/settings";
-import { sha256Of, writeText } from "../../../../programs/service/files";
+import { sha256Of } from "../../../../programs/service/files";
 import { type CampaignBed, campaignTest, production, someInstallations, waitFor } from "../../../support/campaignBed";
 import { reservePort } from "../../../support/ports";
 
@@ -95,13 +93,7 @@ campaignTest("workers that cannot reach the server get and deliver their files t
 
 campaignTest("if the page has a certificate, large files travel by HTTPS", async (bed) => {
     const { seen, environment } = await watchTransfers(bed);
-    const subject = { organisation: "test", name: "page", names: ["127.0.0.1"], days: 1 };
-    const authority = await makeAuthority({ ...subject, name: "authority" }, Date.now());
-    const { key, certificate } = await makeCertificate(subject, authority, Date.now());
-    const paths = pagePaths(Number(new URL(bed.url).port), bed.dir);
-    writeText(paths.access, JSON.stringify({ requiresTls: false, isBehindBalancers: false }));
-    writeText(paths.key, `${key}${certificate}`);
-    writeText(paths.authorities, authority.certificate);
+    await bed.offerHttps();
     await bed.start(production(1, "", { command: ": {seed}; head -c 2M /dev/zero >{output}", retries: 0 }));
     bed.addWorker("a", 1, environment);
     expect((await bed.ended()).state).toBe("passed");

@@ -1,14 +1,16 @@
 /** A campaign with its own password: who gets its tasks, what others can read, and what crosses the network. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, statSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, readdirSync, statSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
+import { makeAuthority } from "../../../../clients/x509/issue";
+import { sha256Of } from "../../../../programs/service/files";
 import type { Status } from "../../../../workloads/campaigns/program/api";
 import { askManager } from "../../../../workloads/workQueue/program/managers";
 import { describeWorkerTask } from "../../../../workloads/workQueue/program/task";
 import { type CampaignBed, campaignTest, installations, production } from "../../../support/campaignBed";
 import { until } from "../../../support/until";
-import { createConfig } from "../../../unit/workloads/workQueue/samples";
+import { createConfig, SAME, toManager } from "../../../unit/workloads/workQueue/samples";
 
 const SIZE = { name: "small", cores: 1, cpus: 1, memMiB: 4000, diskMiB: 5000, gpus: 0 };
 const PATIENCE_MS = 90_000;
@@ -20,22 +22,36 @@ function startOwnWorker(bed: CampaignBed, port: number, tls: boolean): () => voi
     const sandbox = bed.path("sandbox");
     mkdirSync(sandbox, { mode: 0o755 });
     const own = { user: "u", passwordFile: "", passwordFileOnAgents: bed.path("password"), hostCache: bed.path("c") };
-    const software = { system: "Work Queue", release: undefined, version: "", protocol: undefined } as const;
-    const manager = { ...software, tls, usesInterfaces: false, declared: { host: "127.0.0.1", port, own } };
-    const config = createConfig({ worker: `${bed.bin}/work_queue_worker`, idleSec: 120 });
-    const { command } = describeWorkerTask("id", "production-test", SIZE, config, "the site's", manager);
-    const env = { ...process.env, MESOS_SANDBOX: sandbox, BED: bed.dir, WHO: "own" };
+    const manager = { ...toManager({ ...SAME, port, version: "" }), tls, declared: { host: "127.0.0.1", port, own } };
+    const worker = `${bed.bin}/work_queue_worker`;
+    const config = createConfig({ worker, idleSec: 120, authoritiesFileOnAgents: bed.path("site.pem") });
+    const { command } = describeWorkerTask("id", "production-test", SIZE, config, manager);
+    const variables = (command?.environment?.variables ?? []).map(({ name, value }) => [name, value] as const);
+    const PATH = `${bed.dir}:${process.env["PATH"] ?? ""}`;
+    const env = {
+        ...process.env,
+        ...Object.fromEntries(variables),
+        PATH,
+        MESOS_SANDBOX: sandbox,
+        BED: bed.dir,
+        WHO: "own",
+    };
     const task = spawn("/bin/sh", ["-c", command?.value ?? ""], { env, stdio: "ignore" });
     return () => task.kill("SIGKILL");
 }
 
-/** Passes connections on to the manager, and keeps all that it sends. */
-async function startTap(bed: CampaignBed): Promise<{ port: number; read(): string; close(): void }> {
+/** Passes connections on to a port, and keeps all that travels in either direction. */
+async function startTap(port: number): Promise<{ port: number; read(): string; close(): void }> {
     let seen = "";
-    const server = createServer((worker) => {
-        const manager = connect(bed.port, "127.0.0.1").on("data", (data) => (seen += data.toString("latin1")));
-        worker.on("error", () => manager.destroy()).pipe(manager);
-        manager.on("error", () => worker.destroy()).pipe(worker);
+    const server = createServer((near) => {
+        const far = connect(port, "127.0.0.1");
+        for (const [from, to] of [
+            [near, far],
+            [far, near],
+        ] as const)
+            from.on("data", (data) => (seen += data.toString("latin1")))
+                .on("error", () => to.destroy())
+                .pipe(to);
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
     return { port: (server.address() as AddressInfo).port, read: () => seen, close: () => server.close() };
@@ -81,32 +97,68 @@ campaignTest("a production that becomes private keeps its finished jobs, and clo
     expect([bed.starts().length, statSync(bed.current()).mode & 0o007]).toEqual([3, 0]);
 });
 
+/** Its only job puts a digest of its credential into its result. */
+const withCredential = (bed: CampaignBed): object =>
+    production(1, "", {
+        command: ': {seed}; sha256sum <"$BEARER_TOKEN_FILE" >{output}',
+        credentials: [{ file: bed.write("robot-token", CREDENTIAL), variable: "BEARER_TOKEN_FILE" }],
+        retries: 0,
+    });
+
 for (const [installation, canEncrypt] of [
     ["CCTools 7", true],
     ["Debian's CCTools", false],
 ] as const)
     campaignTest(
-        `${installation}: with TLS wanted, ${canEncrypt ? "a credential is encrypted" : "the page warns of plain text"}`,
+        `${installation}: a capture of a job's connections has neither its credential nor the means to fetch it`,
         async (bed) => {
-            const credentials = [{ file: bed.write("robot-token", CREDENTIAL), variable: "BEARER_TOKEN_FILE" }];
-            const work = production(1, "", { command: ': {seed}; cat "$BEARER_TOKEN_FILE" >{output}', credentials });
-            await bed.start(work, { isPrivate: true, tls: "wanted" });
+            await bed.offerHttps();
+            await bed.start(withCredential(bed), { isPrivate: true, tls: "wanted" });
             await until(async () => JSON.stringify(await ask(bed, "task_status", canEncrypt)) !== "[]", PATIENCE_MS);
+            const [queue, page] = [await startTap(bed.port), await startTap(Number(new URL(bed.url).port))];
+            const curl = `#!/bin/sh\nexec /usr/bin/curl "$@" --connect-to ::127.0.0.1:${page.port}\n`;
+            chmodSync(bed.write("curl", curl), 0o755);
+            const [attempt = ""] = readdirSync(bed.current("_incoming"));
+            const offered = bed.current("_incoming", attempt, "get");
+            const logins = existsSync(offered) ? readdirSync(offered) : [];
             // A client that says nothing must not hold the manager up.
             const silent = connect(bed.port, "127.0.0.1").on("error", () => undefined);
-            const tap = await startTap(bed);
-            const stop = startOwnWorker(bed, tap.port, canEncrypt);
+            const stop = startOwnWorker(bed, queue.port, canEncrypt);
             const { warnings } = await bed.ended().finally(() => {
                 stop();
-                tap.close();
+                for (const tap of [queue, page]) tap.close();
                 silent.destroy();
             });
-            expect(bed.read(`results/${bed.listResults()[0]}`)).toBe(CREDENTIAL);
-            expect(tap.read().includes(CLAIMS)).toBe(!canEncrypt);
-            expect(warnings.some((text) => text.includes("plain text"))).toBe(!canEncrypt);
+            const capture = queue.read() + page.read();
+            expect([CLAIMS, ...logins].filter((secret) => capture.includes(secret))).toEqual([]);
+            expect([bed.read(`results/${bed.listResults()[0]}`), warnings]).toEqual([
+                `${sha256Of(CREDENTIAL)}  -\n`,
+                [],
+            ]);
+            // The capture would have shown them.
+            expect([logins.length, queue.read().includes(attempt), page.read() !== ""]).toEqual([1, !canEncrypt, true]);
         },
         installation,
     );
+
+campaignTest("a job gets no credential without its agent's password and authority", async (bed) => {
+    await bed.offerHttps();
+    const other = await makeAuthority({ organisation: "test", name: "other", days: 1 }, Date.now());
+    const unfetched = "the credential BEARER_TOKEN_FILE could not be fetched from https://127.0.0.1";
+    await bed.start(withCredential(bed));
+    for (const [environment, cause] of [
+        [{ WORKER_PASSWORD_FILE: bed.write("wrong", "wrong") }, unfetched],
+        [{ WORKER_AUTHORITIES_FILE: bed.write("other.pem", other.certificate) }, unfetched],
+        [{ WORKER_AUTHORITIES_FILE: "" }, "this worker cannot fetch credentials"],
+    ] as const) {
+        bed.addWorker("a", 1, environment);
+        const { state, failures } = await bed.ended();
+        expect([state, failures[0]?.cause]).toEqual(["failed", expect.stringContaining(cause)]);
+        await bed.killWorker("a");
+        await bed.post("retry");
+        await bed.until((status) => status.state !== "failed");
+    }
+});
 
 campaignTest("with TLS required, a CCTools that cannot encrypt sends nothing", async (bed) => {
     await bed.start(production(1), { tls: "required" });

@@ -92,6 +92,7 @@ function apacheTest(name: string, body: (bed: CampaignBed, url: string) => Promi
         bed.write("store/login.html", PAGE);
         bed.write("store/login.txt", "Please sign in");
         bed.write("token", TOKEN);
+        await bed.offerHttps();
         const ports = [await reservePort(), await reservePort(), await reservePort()] as const;
         const config = bed.write("apache.conf", formatApacheConfig(bed.dir, ports));
         await whileServing(bed, ports[0], [APACHE, "-DFOREGROUND", "-d", bed.dir, "-f", config], async () => {

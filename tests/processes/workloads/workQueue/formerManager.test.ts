@@ -1,6 +1,7 @@
 /** A campaign has moved, and its former host announces the same project to a real catalog. */
 import { spawn } from "node:child_process";
 import { QueueWatcher } from "../../../../workloads/workQueue/program/queueWatcher";
+import type { Manager } from "../../../../workloads/workQueue/program/records";
 import { workerArguments } from "../../../../workloads/workQueue/program/task";
 import { campaignTest, installations, production } from "../../../support/campaignBed";
 import { isListening } from "../../../support/ports";
@@ -51,7 +52,7 @@ for (const [index, installation] of installations.entries())
                     "production-test",
                     SIZE,
                     { ...config, passwordFileOnAgents },
-                    backlog?.manager,
+                    backlog?.manager as Manager,
                 );
                 const env = { ...process.env, BED: bed.dir };
                 for (let count = 0; count < 6; count++)

@@ -4,12 +4,12 @@ import { once } from "node:events";
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Manager } from "../../../../workloads/workQueue/program/records";
 import type { Size } from "../../../../workloads/workQueue/program/sizes";
 import { describeWorkerTask } from "../../../../workloads/workQueue/program/task";
-import type { Software } from "../../../../workloads/workQueue/program/versions";
 import { createWorkerId } from "../../../../workloads/workQueue/program/workers";
 import { until } from "../../../support/until";
-import { createConfig, RECORDS, toManager, VERSION_TEXTS } from "../../../unit/workloads/workQueue/samples";
+import { createConfig, RECORDS, SAME, toManager, VERSION_TEXTS } from "../../../unit/workloads/workQueue/samples";
 
 const CONNECTED = "echo connected to manager m:9123 via local address h:1";
 const top = mkdtempSync(join(tmpdir(), "workers-"));
@@ -18,7 +18,7 @@ afterAll(() => rmSync(top, { recursive: true, maxRetries: 3 }));
 interface TaskOptions {
     readonly id?: string;
     readonly lifeSec?: number;
-    readonly manager?: Software;
+    readonly manager?: Manager;
     readonly path?: string;
     readonly hostCache?: string;
 }
@@ -26,13 +26,19 @@ interface TaskOptions {
 /** @param body of the worker's script */
 function startTask(
     body: string,
-    { id = "small.1.p", lifeSec, manager, hostCache, path = process.env["PATH"] }: TaskOptions = {},
+    {
+        id = "small.1.p",
+        lifeSec,
+        manager = toManager({ ...SAME, version: "" }),
+        hostCache,
+        path = process.env["PATH"],
+    }: TaskOptions = {},
 ) {
     const dir = mkdtempSync(join(top, "sandbox-"));
     const worker = join(dir, "worker");
     writeFileSync(worker, `#!/bin/sh\n${body}\n`, { mode: 0o755 });
-    const config = createConfig({ [manager?.system === "TaskVine" ? "vineWorker" : "worker"]: worker, lifeSec });
-    const { command } = describeWorkerTask(id, "p", config.sizes[0] as Size, config, undefined, manager);
+    const config = createConfig({ [manager.system === "TaskVine" ? "vineWorker" : "worker"]: worker, lifeSec });
+    const { command } = describeWorkerTask(id, "p", config.sizes[0] as Size, config, manager);
     // A file, as in a sandbox: the watchdogs would keep a pipe open for some seconds after the task's end.
     const stderr = openSync(join(dir, "stderr"), "w");
     const child = spawn("/bin/sh", ["-c", command?.value ?? ""], {

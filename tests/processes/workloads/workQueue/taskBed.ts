@@ -6,7 +6,7 @@ import { describeWorkerTask } from "../../../../workloads/workQueue/program/task
 import type { System } from "../../../../workloads/workQueue/program/versions";
 import type { CampaignBed } from "../../../support/campaignBed";
 import { until } from "../../../support/until";
-import { createConfig, RECORDS, toManager } from "../../../unit/workloads/workQueue/samples";
+import { createConfig, RECORDS, SAME, toManager } from "../../../unit/workloads/workQueue/samples";
 
 const SIZE = { name: "large", cores: 2, cpus: 2, memMiB: 4000, diskMiB: 5000, gpus: 0 };
 export const PATIENCE_MS = 90_000;
@@ -24,7 +24,7 @@ interface WorkerOptions {
     readonly diskMiB?: number;
 }
 
-/** It connects to the bed's port instead of asking a catalog. */
+/** It connects to the bed's port. */
 export function startWorker(
     bed: CampaignBed,
     name: string,
@@ -45,8 +45,7 @@ export function startWorker(
         "p",
         { ...SIZE, diskMiB },
         config,
-        undefined,
-        isVine ? toManager(RECORDS.vine716) : undefined,
+        toManager(isVine ? RECORDS.vine716 : { ...SAME, version: "" }),
     );
     const PATH = `${bed.path(name)}:${process.env["PATH"] ?? ""}`;
     const env = { ...process.env, PATH, MESOS_SANDBOX: bed.path(name), BED: bed.dir };

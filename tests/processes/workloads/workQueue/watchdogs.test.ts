@@ -46,7 +46,13 @@ function startTask(body: string, group?: MemoryGroup) {
     const worker = join(dir, "worker");
     writeFileSync(worker, `#!/bin/sh\necho connected to manager\n${body}\n`, { mode: 0o755 });
     writeFileSync(join(dir, "sleep"), SLEEP, { mode: 0o755 });
-    const { command } = describeWorkerTask("small.1.p", "p", SIZE, createConfig({ worker, idleSec: 1 }));
+    const { command } = describeWorkerTask(
+        "small.1.p",
+        "p",
+        SIZE,
+        createConfig({ worker, idleSec: 1 }),
+        toManager({ ...SAME, version: "" }),
+    );
     const args = ["-c", command?.value ?? ""];
     const child = spawn("/bin/sh", group?.wrap(["/bin/sh", ...args]) ?? args, {
         env: { ...process.env, MESOS_SANDBOX: dir, PATH: `${dir}:${process.env["PATH"] ?? ""}` },
@@ -122,7 +128,7 @@ hostTest("python3")("a worker that hangs is ended, and one whose manager is only
 
 test("the framework reports a hung worker, and one that Mesos has ended for its memory while its project runs", () => {
     const tracker = new WorkerTracker(createConfig());
-    const backlogs = [{ project: "a", manager: toManager(SAME), hasAnswered: true, queue: parseQueue({}), groups: [] }];
+    const backlogs = [{ project: "a", manager: toManager(SAME), queue: parseQueue({}), groups: [] }];
     const fail = (value: string, cause: Partial<TaskStatus>): void => {
         tracker.updateTask({ task_id: { value }, state: "TASK_RUNNING" }, 0);
         tracker.updateTask({ task_id: { value }, state: "TASK_FAILED", ...cause }, 1000);

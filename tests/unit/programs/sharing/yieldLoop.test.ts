@@ -7,7 +7,7 @@ import type { Notice } from "../../../../programs/sharing/yielding";
 import { type YieldingTracker, YieldLoop } from "../../../../programs/sharing/yieldLoop";
 import type { Size } from "../../../../workloads/workQueue/program/sizes";
 import { describeWorkerTask } from "../../../../workloads/workQueue/program/task";
-import { createConfig } from "../../workloads/workQueue/samples";
+import { createConfig, SAME, toManager } from "../../workloads/workQueue/samples";
 
 jest.mock("../../../../programs/service/readMaster");
 jest.mock("node:timers/promises", () => ({
@@ -72,7 +72,7 @@ describe("notices", () => {
 
     test("a worker's task has 30 days to finish, and 5 seconds when it is evicted", () => {
         const config = createConfig();
-        const task = describeWorkerTask("small.1.p", "p", config.sizes[0] as Size, config);
+        const task = describeWorkerTask("small.1.p", "p", config.sizes[0] as Size, config, toManager(SAME));
         expect(task.kill_policy).toEqual({ grace_period: { nanoseconds: 30 * 86_400e9 } });
         expect(task.command?.environment?.variables).toContainEqual({
             name: "MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD",

@@ -14,7 +14,7 @@ import { listPlainSecrets } from "../../../../workloads/campaigns/encryption";
 import { chooseUsers } from "../../../../workloads/workQueue/ownWorkers";
 import { decide } from "../../../support/keepingLines";
 import { countRuns } from "../../../support/searches";
-import { changed, faultsOf, type Tree, warningsOf } from "../../site/sites";
+import { changed, faultsOf, type Tree } from "../../site/sites";
 import { deploy, pilot, settingsOf, siteWith } from "./sites";
 
 const FILE = "/etc/mesos-workers/production-pilot.password";
@@ -24,7 +24,9 @@ const listSecrets = ({ files }: HostSpec): string[] => Object.values(files).flat
 
 test("two campaigns share neither a password nor a user, with each other or with the site", () => {
     const { plan } = deploy(siteWith());
-    const files = Object.entries(firstAgent(plan).files).filter(([path]) => path.startsWith("/etc/mesos-workers/"));
+    const files = Object.entries(firstAgent(plan).files).filter(([path]) =>
+        /^\/etc\/mesos-workers\/.*\.password$/.test(path),
+    );
     expect(files.map(([, { secrets, mode }]) => [...secrets, mode])).toEqual([
         ["campaign-validation-pass1-password", "0600"],
         ["campaign-production-pilot-password", "0600"],
@@ -102,8 +104,7 @@ test.each<[Tree, string | undefined, RegExp]>([
     [{ ...CCTOOLS, ...SHARED }, undefined, /^the tasks of campaigns.*--ssl/],
     [{ "masters tls": false }, undefined, /^$/],
     [{ ...SHARED, "workloads workQueue tls": true }, "required", /^$/],
-    [{ ...CCTOOLS, ...PROXY, ...SHARED, "masters tls": false }, "required", /^$/],
-    [{ ...PROXY, "workloads workQueue tls": false }, undefined, /^the credentials of jobs; remove/],
+    [PROXY, "wanted", /^the tasks of campaigns[^,]*, with the links[^,]*Debian 12/],
 ])("with %j, TLS is %s", (changes, tls, plainText) => {
     const { plan, members } = deploy(siteWith(changes));
     expect(settingsOf(members.get("pilot") ?? asInputs(firstAgent(plan))).tls).toBe(tls);
@@ -111,12 +112,17 @@ test.each<[Tree, string | undefined, RegExp]>([
     expect(site && listPlainSecrets(site).map(describePlainSecret).join()).toMatch(plainText);
 });
 
-test("credentials need a CCTools with TLS, which `check` says unless the site names its own", () => {
-    const listWarnings = (changes: Tree) => warningsOf(siteWith(changes)).filter(({ code }) => code === "CAMPAIGN_TLS");
-    expect(listWarnings(PROXY)).toMatchObject([
-        { message: expect.stringContaining("production-pilot cannot start") as string },
-    ]);
-    expect(listWarnings({ ...PROXY, ...CCTOOLS })).toEqual([]);
+test("credentials need a password", () => {
+    const site = siteWith({ ...PROXY, "workloads workQueue authentication": false });
+    expect(faultsOf(site)).toMatchObject([{ code: "CAMPAIGN_CREDENTIALS" }]);
+});
+
+test("a campaign with credentials has a certificate, and its agents the authority, even if pages have no TLS", () => {
+    const { plan } = deploy(siteWith({ ...PROXY, "pages tls": false }));
+    const signed = plan.certificates?.servers.map(({ name }) => name).filter((name) => name.startsWith("page-"));
+    expect(signed).toEqual([expect.stringContaining("production-pilot")]);
+    expect(plan.workloads.campaigns.flatMap(({ member }) => listSecrets(member))).toContain(`key-${signed?.[0]}`);
+    expect(firstAgent(plan).files).toHaveProperty(["/etc/mesos-workers/authorities/site.pem"]);
 });
 
 test("workers cannot be a campaign's own without passwords", () => {

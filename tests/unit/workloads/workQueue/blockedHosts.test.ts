@@ -9,7 +9,6 @@ import { createConfig, SAME, toManager } from "./samples";
 const backlog = (blocked: unknown, project = "mc"): Backlog => ({
     project,
     manager: toManager(SAME),
-    hasAnswered: true,
     queue: parseQueue({ tasks_waiting: 1, workers_blocked: blocked }),
     groups: [{ size: { cores: 1 }, count: 1 }],
 });

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { markOfHost } from "../../../../programs/service/managerMark";
 import { QueueWatcher } from "../../../../workloads/workQueue/program/queueWatcher";
+import type { Manager } from "../../../../workloads/workQueue/program/records";
 import { describeWorkerTask } from "../../../../workloads/workQueue/program/task";
 import { FakeCatalog, FakeManager } from "../../../fakes/workqueue";
 import { until } from "../../../support/until";
@@ -68,14 +69,14 @@ test("only the declared port is asked, and its workers get the campaign's user a
         container: { image: "worker" },
         setsDockerUser: true,
     });
-    const task = describeWorkerTask("id", PROJECT, SIZE, config, "site-password", backlogs[0]?.manager);
+    const task = describeWorkerTask("id", PROJECT, SIZE, config, backlogs[0]?.manager as Manager);
     expect(task.command?.user).toBe(own.user);
     expect(task.command?.value).toMatch(new RegExp(`-P ${own.passwordFileOnAgents} 127.0.0.1 ${real.port}$`));
     expect(task.container).toMatchObject({
         docker: { parameters: expect.arrayContaining([{ key: "user", value: "mesos-task-user" }]) as unknown },
         volumes: [{ host_path: own.passwordFileOnAgents, mode: "RO" }, { host_path: own.hostCache }],
     });
-    expect(JSON.stringify(task)).not.toContain("site-password");
+    expect(JSON.stringify(task)).not.toContain("/etc/mesos-workers/password");
 });
 
 test.each<[string, (manager: FakeManager) => unknown]>([

@@ -45,6 +45,7 @@ async function startFramework(store = new MemoryIdStore(), settings: object = {}
             catalogs: [catalog.address],
             projects: "alirelval_.*",
             passwordFile: "/not/read/here",
+            passwordFileOnAgents: "/on/agents",
             pollSec: 0.05,
             sizes: [{ name: "small", memMiB: 100, diskMiB: 100 }],
         }),
@@ -116,8 +117,7 @@ test("launches workers for waiting tasks, and suppresses offers while there are 
     launchedTasks().forEach(({ task_id: { value } }) => sendUpdate(value, "TASK_FINISHED"));
     await until(() => workQueue.tracker.counters.finished === 3);
     expect(workQueue.tracker.tasks.size).toBe(0);
-    const visible = JSON.stringify([master.calls, master.subscriptions, log]);
-    expect(visible.replaceAll(/\{"name":"WORK_QUEUE_PASSWORD","value":"\w+"\}/g, "")).not.toMatch(/s3cret|"word"/);
+    expect(JSON.stringify([master.calls, master.subscriptions, log])).not.toMatch(/s3cret|"word"/);
 });
 
 test("spreads the start of many workers, and omits the cache's volume on an agent that lacks the folder", async () => {

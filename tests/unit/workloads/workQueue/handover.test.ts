@@ -23,7 +23,6 @@ const usual = {
 const backlog = (project: string, count: number, cores: number, blockedHosts: string[] = []) => ({
     project,
     manager: toManager(SAME),
-    hasAnswered: true,
     queue: { ...parseQueue({}), waiting: count, workersConnected: 1, blockedHosts },
     groups: [{ size: { cores }, count }],
 });

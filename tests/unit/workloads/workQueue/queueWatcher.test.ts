@@ -106,7 +106,7 @@ describe("the watcher", () => {
             const watcher = createWatcher(catalog);
             const count = async (): Promise<string[]> =>
                 ((await watcher.readBacklogs())[0]?.groups ?? []).map(({ size, count: n }) => `${n} × ${size.cores}`);
-            return { catalog, one, watcher, count };
+            return { one, watcher, count };
         }
         afterEach(() => jest.restoreAllMocks());
 
@@ -124,13 +124,6 @@ describe("the watcher", () => {
             const { count } = await watch(100, ["campaign:job", "campaign:merge-1"], tasks);
             expect(await count()).toEqual(["1 × 4", "1 × 1", "10 × 4", "90 × 1"]);
         });
-        test("from a catalog's record without categories, while the manager is busy", async () => {
-            const { catalog, one, count } = await watch(98, ["campaign:job"], [task(2, "job", "WAITING", "2 left=98")]);
-            await count();
-            one.mute = true;
-            catalog.records = [record(one.port, { categories: undefined, tasks_left: 50, lastheardfrom: now() + 9 })];
-            expect(await count()).toEqual(["56 × 1"]);
-        });
         test("but not withdrawn ones", async () => {
             const tasks = [task(1, "job", "RUNNING", "1 left=0"), task(2, "job", "WAITING", "withdrawn")];
             const { watcher, count } = await watch(0, ["campaign:job"], tasks);
@@ -141,20 +134,26 @@ describe("the watcher", () => {
             expect([await count(), watcher.managers[0]?.waiting]).toEqual([["2 × 1"], 1]);
         });
     });
-    test("ignores managers that have ended, and uses the catalog's record of those that do not answer", async () => {
+    test("ignores managers that have ended, and gives no workers to those that are silent or have another password", async () => {
         const catalog = await startCatalog();
         const [gone, mute, locked] = [await startManager(), await startManager(), await startManager("word")];
         mute.mute = true;
         catalog.records = [gone, mute, locked].map(({ port }) => record(port));
         await gone.stop();
         const watcher = createWatcher(catalog);
-        const backlogs = await watcher.readBacklogs();
-        expect(backlogs).toHaveLength(1);
+        expect(await watcher.readBacklogs()).toEqual([]);
         expect(watcher.managers.map(({ waiting, error }) => [waiting, error?.replace(/^\S+ /, "")])).toEqual([
-            [4, "no answer within 2000 ms"],
+            [0, "no answer within 2000 ms"],
             [0, expect.stringContaining("password")],
         ]);
         await gone.stop().catch(() => undefined);
+    });
+    hostTest()("counts a manager once, at its own address, if a stranger's record names that too", async () => {
+        const [catalog, one] = [await startCatalog(), await startManager()];
+        one.queue = [SAME];
+        const stranger = record(one.port, { address: "127.0.0.2", network_interfaces: [{ host: "127.0.0.1" }] });
+        catalog.records = [record(one.port), stranger];
+        expect(await createWatcher(catalog).readBacklogs()).toMatchObject([{ manager: { address: one.address } }]);
     });
     test("ignores old records", async () => {
         const [catalog, one] = [await startCatalog(), await startManager()];
@@ -205,12 +204,12 @@ describe("managers of CCTools 7.16", () => {
         await (await watch(one, RECORDS.tls716)).watcher.readBacklogs();
         expect(one.questions).toEqual(["queue_status", "task_status"]);
     });
-    test("are sized by their sums while they are busy, and by their answer when it arrives", async () => {
+    test("get workers only when their first answer arrives", async () => {
         const one = await startManager();
         one.mute = true;
         one.tasks = VINE_TASKS;
         const { watcher } = await watch(one, RECORDS.tls716, { ssl: false });
-        expect(await readGroups(watcher)).toEqual([{ size: { cores: 8 }, count: 3 }]);
+        expect(await readGroups(watcher)).toBeUndefined();
         one.resume();
         await until(() => one.questions.length === 2);
         await until(async () => (await readGroups(watcher))?.length === 2);
@@ -222,11 +221,8 @@ describe("managers of CCTools 7.16", () => {
         expect(await readGroups(watcher)).toEqual(VINE_GROUPS);
         expect(one.questions).toEqual(["manager_status", "task_status"]);
         one.mute = true;
+        catalog.records = [{ ...listed, lastheardfrom: now() + 1, tasks_waiting: 800 }];
         expect(await readGroups(watcher)).toEqual(VINE_GROUPS);
-        catalog.records = [{ ...listed, lastheardfrom: now() + 1, tasks_waiting: 8, tasks_total_cores: 22 }];
-        expect(await readGroups(watcher)).toMatchObject([{ count: 2 }, { count: 6 }]);
-        catalog.records = [{ ...listed, lastheardfrom: now() + 1, tasks_total_cores: 64 }];
-        expect(await readGroups(watcher)).toEqual([{ size: { cores: 16 }, count: 4 }]);
     });
     // Only on Linux is 127.0.0.2 this machine, which refuses at once.
     hostTest().each(["address", "host"])("are found by the %s of an interface", async (field) => {
@@ -244,12 +240,13 @@ describe("managers of CCTools 7.16", () => {
         one.queue = [SAME];
         expect(await watcher.readBacklogs()).toEqual([]);
         catalog.records = [{ ...listed, lastheardfrom: now() + 60 }];
-        expect(await watcher.readBacklogs()).toMatchObject([{ hasAnswered: false }]);
+        expect(await watcher.readBacklogs()).toEqual([]);
         expect(watcher.managers[0]?.error).toBe(`cannot reach the manager at ${one.address}: another manager answers`);
     });
     test("get no workers if an older manager of another kind has their name", async () => {
         const [one, older] = [await startManager(), await startManager()];
         const { watcher, catalog, listed } = await watch(one, RECORDS.vine716);
+        older.queue = [{ ...SAME, project: listed.project }];
         catalog.records = [listed, record(older.port, { project: listed.project })];
         expect(await watcher.readBacklogs()).toMatchObject([{ manager: { system: "Work Queue" } }]);
         expect(watcher.managers[0]?.error).toContain("rename one of them");

@@ -9,13 +9,8 @@ import { NOTICE_SETTINGS } from "../../../../programs/sharing/notices";
 import { readPassword } from "../../../../workloads/workQueue/program/main";
 import { projectPattern, readConfig, roleOfProject, rolesOf } from "../../../../workloads/workQueue/program/settings";
 import type { Size } from "../../../../workloads/workQueue/program/sizes";
-import {
-    exactPattern,
-    workerArguments,
-    workerLifeSec,
-    describeWorkerTask,
-} from "../../../../workloads/workQueue/program/task";
-import { createConfig, MINIMUM } from "./samples";
+import { workerArguments, workerLifeSec, describeWorkerTask } from "../../../../workloads/workQueue/program/task";
+import { createConfig, MINIMUM, SAME, toManager } from "./samples";
 
 function findFaults(text: string): readonly string[] {
     try {
@@ -83,11 +78,7 @@ test.each<[string, object, RegExp]>([
     ["a life of 0 s", { lifeSec: 0 }, /^lifeSec: /],
     ["a secret in the environment", { environment: { DB_PASSWORD: "x" } }, /^environment\.DB_PASSWORD: /],
     ["a reserved argument", { arguments: ["--cores=3"] }, /^arguments\[0\]: /],
-    [
-        "a secret for Docker's containerizer",
-        { passwordFile: "/p", container: { image: "i" } },
-        /^passwordFileOnAgents: /,
-    ],
+    ["a password that the agents lack", { passwordFile: "/p" }, /^passwordFileOnAgents: /],
     [
         "a bad pattern of a project's worker",
         { projectWorkers: [{ projects: "(" }] },
@@ -97,11 +88,6 @@ test.each<[string, object, RegExp]>([
         "a project's reserved argument",
         { projectWorkers: [{ projects: "a", arguments: ["-M"] }] },
         /^projectWorkers\[0\]\.arguments\[0\]: /,
-    ],
-    [
-        "a secret for a project's Docker image",
-        { passwordFile: "/p", projectWorkers: [{ projects: "a", container: { image: "i" } }] },
-        /^passwordFileOnAgents: /,
     ],
     ["a password on agents only", { passwordFileOnAgents: "/p" }, /^passwordFile: /],
 ])("%s is refused", (_name, settings, pattern) => {
@@ -139,20 +125,17 @@ test("workers live a little less than lifeSec, each for a different time", () =>
     expect(workerLifeSec("a", 1)).toBe(1);
 });
 
-test("a worker serves exactly its project", () => {
-    expect(exactPattern("a.b+c")).toBe("^a\\.b\\+c$");
-    expect(workerArguments("p", createConfig().sizes[0] as never, createConfig())).toEqual([
-        ..."work_queue_worker --single-shot -t 30 -C catalog:9097 -M ^p$ --cores 1 --memory 1000 --disk 500 --gpus 0".split(
-            " ",
-        ),
-    ]);
+test("a worker connects to its manager, and asks no catalog", () => {
+    expect(workerArguments("p", createConfig().sizes[0] as never, createConfig(), toManager(SAME)).join(" ")).toBe(
+        "work_queue_worker --single-shot -t 30 --cores 1 --memory 1000 --disk 500 --gpus 0 127.0.0.1 1026",
+    );
 });
 
 describe("the task", () => {
-    const createTask = (settings: object = {}, password?: string): TaskDescription => {
+    const createTask = (settings: object = {}): TaskDescription => {
         const config = createConfig(settings);
         const size = config.sizes[0] as Size;
-        return describeWorkerTask("small.1.p", "p", size, config, password);
+        return describeWorkerTask("small.1.p", "p", size, config, toManager(SAME));
     };
     const digest = expect.objectContaining({ name: "WORKER_ENVIRONMENT" }) as unknown;
     test("runs as the configured user, with the configured environment", () => {
@@ -164,23 +147,18 @@ describe("the task", () => {
         });
         expect(task.container).toBeUndefined();
     });
-    test("receives the password in a plain variable, which reaches no executor's arguments", () => {
-        const task = createTask({ passwordFile: "/etc/pw" }, "tops3cret\n");
-        expect(task.command?.value).not.toContain("tops3cret");
+    test("names the agent's password and authorities, and mounts them into an image", () => {
+        const files = { passwordFileOnAgents: "/etc/wq/pw", authoritiesFileOnAgents: "/etc/ca/site.pem" };
+        const task = createTask({ passwordFile: "/etc/pw", ...files, container: { image: "i" } });
+        expect(task.command?.value).toContain(" -P /etc/wq/pw ");
         expect(task.command?.environment?.variables).toEqual([
+            { name: "WORKER_PASSWORD_FILE", value: "/etc/wq/pw" },
+            { name: "WORKER_AUTHORITIES_FILE", value: "/etc/ca/site.pem" },
             digest,
-            { name: "WORK_QUEUE_PASSWORD", value: "tops3cret\n" },
             NOTICE_SETTINGS.variable,
         ]);
-        expect(task.command?.value).toContain(" -P .work-queue-password");
-    });
-    test("does not receive a password that is on the agents", () => {
-        const task = createTask(
-            { passwordFile: "/etc/pw", passwordFileOnAgents: "/etc/wq/pw", container: { image: "i" } },
-            "tops3cret",
-        );
-        expect(task.command?.environment?.variables).toEqual([digest, NOTICE_SETTINGS.variable]);
-        expect(task.container).toMatchObject({ volumes: [{ host_path: "/etc/wq/pw", mode: "RO" }] });
+        const volumes = ["/etc/wq/pw", "/etc/ca"].map((path) => ({ host_path: path, mode: "RO" }));
+        expect(task.container).toMatchObject({ volumes });
     });
     test("has the program and image of the first entry that matches its project", () => {
         const projectWorkers = [

@@ -57,7 +57,7 @@ test("pools limit the hosts, and a host closes one drainGraceSec before its main
     ]);
 });
 
-test("the agents of workers get a cache for the workers' user, which restarts nothing and needs a declared user", () => {
+test("the agents of workers get a cache for the workers' user, which restarts nothing", () => {
     const { plan, settings } = planModel({ [`${queue} pools`]: ["relval"] });
     const rule = "/etc/tmpfiles.d/mesos-workers.conf";
     for (const { name, agents } of plan.pools)
@@ -68,8 +68,17 @@ test("the agents of workers get a cache for the workers' user, which restarts no
             );
             expect(JSON.stringify(units)).not.toContain(rule);
         }
-    const undeclared = planModel({ "frameworks workqueue users": ["from-ldap"] }).plan.pools;
-    expect(undeclared.flatMap(({ agents }) => agents.filter(({ files }) => rule in files))).toEqual([]);
+});
+
+test("without a setting, the agents of workers get the password as a file, and the user who owns it", () => {
+    const { plan, settings } = planModel({ "frameworks workqueue users": ["wq2"] });
+    const { files, users } = plan.pools.find(({ name }) => name === "relval")?.agents[0] ?? {};
+    expect(files?.[settings.passwordFileOnAgents ?? ""]).toMatchObject({
+        secrets: ["workqueue-password"],
+        owner: "wq2",
+    });
+    expect(files?.[settings.authoritiesFileOnAgents ?? ""]).toMatchObject({ values: ["authorities"], mode: "0644" });
+    expect(users).toContainEqual({ name: "wq2" });
 });
 
 test.each([undefined, "/etc/wq-password"])(

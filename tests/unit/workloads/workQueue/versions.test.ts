@@ -15,9 +15,8 @@ test.each([
 );
 
 test.each<[string, object, boolean]>([
-    ["7.9", {}, true],
-    ["7.8", {}, false],
-    ["7.8", { manager_preferred_connection: "by_hostname" }, true],
+    ["7.5", {}, true],
+    ["7.4", {}, false],
     ["7.30", {}, true],
     ["7.16", { version: "7.30.0" }, true],
     ["7.16", { version: "7.30.0", protocol: 12 }, false],
@@ -47,16 +46,12 @@ const exit = (status: number): End => ({
 });
 
 /** Two minutes with ten waiting tasks. @param endOn how a worker ends at once on this host; undefined if it works */
-function simulate(
-    recordAt: (sec: number) => object,
-    endOn: (host: string) => End | undefined,
-    hasAnswered = true,
-): WorkerTracker {
+function simulate(recordAt: (sec: number) => object, endOn: (host: string) => End | undefined): WorkerTracker {
     const tracker = new WorkerTracker(createConfig());
     for (let nowMs = 1000; nowMs <= 120_000; nowMs += 1000) {
         const manager = toManager(recordAt(nowMs / 1000));
         const queue = { ...manager.queue, workersConnected: tracker.tasks.size };
-        tracker.setBacklogs([{ project: "p", manager, hasAnswered, queue, groups: [{ size: {}, count: 10 }] }], nowMs);
+        tracker.setBacklogs([{ project: "p", manager, queue, groups: [{ size: {}, count: 10 }] }], nowMs);
         const { launches } = tracker.answerOffers(OFFERS, nowMs);
         for (const offer of launches.flatMap((launch) => launch.tasks.map(() => launch.offer))) {
             const id = createWorkerId("small", String(tracker.counters.launched), "p");
@@ -73,25 +68,19 @@ test.each([
     [
         "workQueue716",
         76,
-        true,
-        "work_queue_worker does not fit the manager (CCTools 7.16.4 FINAL, Work Queue protocol 11); name a program or image of CCTools 7.9 to 7.17",
+        "work_queue_worker does not fit the manager (CCTools 7.16.4 FINAL, Work Queue protocol 11); name a program or image of CCTools 7.5 to 7.17",
     ],
-    ["workQueue716", 0, true, "disconnects work_queue_worker at once"],
-    ["vine716", 127, true, "vine_worker cannot be run"],
-    ["debian", 75, false, "workers cannot reach the manager at 127.0.0.1:9001 or 192.0.2.10:9001"],
-] as const)(
-    "workers for %s that exit with %d are reported once, and no host is blamed",
-    (name, status, hasAnswered, message) => {
-        const tracker = simulate(
-            () => RECORDS[name],
-            () => exit(status),
-            hasAnswered,
-        );
-        expect([...tracker.describeFaults().values()]).toEqual([expect.stringContaining(message)]);
-        expect(tracker.counters.launched).toBeLessThan(30);
-        expect(tracker.avoidedHosts(120_000)).toEqual([]);
-    },
-);
+    ["workQueue716", 0, "disconnects work_queue_worker at once"],
+    ["vine716", 127, "vine_worker cannot be run"],
+] as const)("workers for %s that exit with %d are reported once, and no host is blamed", (name, status, message) => {
+    const tracker = simulate(
+        () => RECORDS[name],
+        () => exit(status),
+    );
+    expect([...tracker.describeFaults().values()]).toEqual([expect.stringContaining(message)]);
+    expect(tracker.counters.launched).toBeLessThan(30);
+    expect(tracker.avoidedHosts(120_000)).toEqual([]);
+});
 
 test("a project finds the hosts that have the right version", () => {
     const tracker = simulate(

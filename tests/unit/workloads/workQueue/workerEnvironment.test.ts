@@ -1,7 +1,7 @@
 import type { Size } from "../../../../workloads/workQueue/program/sizes";
 import { describeWorkerTask } from "../../../../workloads/workQueue/program/task";
 import { describeWorkerEnvironment } from "../../../../workloads/workQueue/program/workerEnvironment";
-import { createConfig } from "./samples";
+import { createConfig, SAME, toManager } from "./samples";
 
 const SETTINGS = {
     container: { image: "sim:1" },
@@ -13,7 +13,7 @@ const digestOf = (changes: object): string =>
 
 test("workers get the digest, which runs have recorded and later releases must keep", () => {
     const config = createConfig(SETTINGS);
-    const { command } = describeWorkerTask("small.1.p", "p", config.sizes[0] as Size, config);
+    const { command } = describeWorkerTask("small.1.p", "p", config.sizes[0] as Size, config, toManager(SAME));
     expect(command?.environment?.variables).toContainEqual({ name: "WORKER_ENVIRONMENT", value: "05c64cf57b67" });
 });
 

@@ -39,7 +39,6 @@ const offer = (host: string, cpus: number, gpus = 0, mem = 100_000): Offer => ({
 const backlog = (project: string, count: number): Backlog => ({
     project,
     manager: toManager(SAME),
-    hasAnswered: true,
     queue: { ...parseQueue({}), waiting: count },
     groups: count > 0 ? [{ size: { cores: 1 }, count }] : [],
 });

@@ -120,8 +120,8 @@ class Engine:
         self._lost_sec: Dict[int, float] = {}
         # Of all hosts that have run a task.
         self.addresses: Dict[str, str] = {}
-        self.lacks_tls = "tls" in settings and not admission.can_encrypt()
-        if self.lacks_tls and settings["tls"] == "required":
+        self._is_encrypted = "tls" in settings and admission.can_encrypt()
+        if settings.get("tls") == "required" and not self._is_encrypted:
             sys.exit(
                 "this CCTools cannot encrypt; in workloads.workQueue, name 7.4 or later as `cctools`, "
                 "or accept plain text with `tls: false`"
@@ -130,13 +130,12 @@ class Engine:
 
     def _open(self) -> None:
         settings = self._settings
-        is_encrypted = "tls" in settings and not self.lacks_tls
-        tls = {"ssl": admission.create_certificate(settings["privateFolder"])} if is_encrypted else {}
+        tls = {"ssl": admission.create_certificate(settings["privateFolder"])} if self._is_encrypted else {}
         try:
             queue = library.WorkQueue(settings["port"], **tls)
         except Exception:
             sys.exit(f"cannot listen on port {settings['port']}; stop the program that uses it, or change `port`")
-        if is_encrypted:
+        if self._is_encrypted:
             admission.limit_handshakes(settings["port"])
         # Before the name: a manager with a name reports to a public catalog by default.
         queue.specify_catalog_server(",".join(settings["catalogs"]), 0)

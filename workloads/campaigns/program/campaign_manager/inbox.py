@@ -1,6 +1,7 @@
 """The folder through which one attempt's files come and go. Work Queue writes into it, and so does transfers.ts."""
 
 import glob
+import hashlib
 import os
 import secrets
 import shutil
@@ -26,9 +27,17 @@ class Inbox:
     def offer(self, path: str) -> str:
         """Lets the attempt fetch a file. Returns the name to ask for."""
         self._offers += 1
-        os.makedirs(f"{self._path}/get", exist_ok=True)
-        os.symlink(os.path.abspath(path), f"{self._path}/get/{self._offers}")
+        self._link(path, str(self._offers))
         return str(self._offers)
+
+    def offer_credential(self, path: str, variable: str, password_file: str) -> None:
+        """Its name follows from the workers' password, so those who read the order on the network cannot ask for it."""
+        with open(password_file, "rb") as file:
+            self._link(path, hashlib.sha256(f"{self.name} {variable}\n".encode() + file.read()).hexdigest())
+
+    def _link(self, path: str, name: str) -> None:
+        os.makedirs(f"{self._path}/get", exist_ok=True)
+        os.symlink(os.path.abspath(path), f"{self._path}/get/{name}")
 
     def gather(self, names: List[str]) -> Dict[str, str]:
         """Adds the files that have come over HTTP to those in `out`. Returns their digests."""

@@ -100,10 +100,9 @@ def begin_order(plan: Plan, key: int, inputs: List[Input], terms: Terms) -> Draf
     draft = Draft(plan.task_id(key), plan.steps[key // STEP].name, resources, terms.is_indirect)
     draft.steps.append(f"_room_bytes={terms.room_bytes}")
     draft.add("_accept_worker", plan.settings.get("workerEnvironment", ""), *terms.avoided_nodes)
-    # Credentials are not cached, so a task gets the ones that are current when it starts.
     for variable, path in plan.settings["credentials"].items():
-        draft.order.files[f"_credential-{variable}"] = path
-        draft.add("_use_credential", variable, f"_credential-{variable}")
+        draft.order.inbox.offer_credential(path, variable, plan.settings["passwordFile"])
+        draft.add("_use_credential", variable)
     if plan.upload_url(key) or any(is_url(item.location) for item in inputs):
         draft.order.files["_transfer.sh"] = f"{SCRIPTS}/_transfer.sh"
         draft.steps.append(". ./_transfer.sh")

@@ -195,7 +195,6 @@ class Run:
         report = {
             "phase": phase,
             "refusal": self._refusal,
-            "lacksTls": self._engine.lacks_tls,
             "idleSec": time.time() - last_activity,
             "workersIdleSec": max(0, self._last_worker_time - last_activity),
             "summary": self._record.facts["summary"] if phase == "ended" else None,
