@@ -54,6 +54,8 @@ export function createHttpServer(routes: Routes, options: HttpOptions = {}): Ser
     const app = createRoutes({ getPath: routes.getPath });
     app.use((c, next) => {
         for (const [name, value] of headers) c.env.outgoing.setHeader(name, value);
+        // Without a status, the adapter for Node.js fails to answer HEAD from `c.text`.
+        c.status(200);
         c.set("clientAddress", c.env.incoming.socket.remoteAddress ?? "");
         return guard === undefined ? next() : guard(c, next);
     })

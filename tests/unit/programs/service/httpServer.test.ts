@@ -49,6 +49,7 @@ test.each([
     ["a lone percent sign", get("/%"), 200],
     ["invalid UTF-8", get("/%E0%A4%A"), 200],
     ["no host, as from HAProxy", "GET / HTTP/1.0\r\n\r\n", 200],
+    ["the method HEAD", get("/").replace("GET", "HEAD"), 200],
     ["another method", get("/").replace("GET", "PUT"), 405],
     ["no path", get("*"), 400],
     ["two slashes", get("//"), 200],
