@@ -40,6 +40,9 @@ export interface RecordedResource {
 /** The key that marks a special value, such as a secret. */
 const SIGNATURE = "4dabf18193072939515e22adb298388d";
 
+/** The engine masks most secrets in its events with this text. */
+export const secretText = "[secret]";
+
 export const isEncrypted = (value: unknown): boolean => isObject(value) && SIGNATURE in value && "ciphertext" in value;
 
 /** For an import, which encrypts it. */

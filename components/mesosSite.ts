@@ -1,8 +1,8 @@
 /** A whole site from one declaration. */
 import * as pulumi from "@pulumi/pulumi";
-import { asObject, asString } from "../common/json";
 import type { MarathonServerInput, MastersInput, ServerInput } from "../provider/sdk";
 import type { SitePlan } from "../site";
+import { peekField } from "../site/peekField";
 import { operatorPrincipal } from "../site/plan/principals";
 import type { SiteDeclaration } from "../schema/declaration";
 import { countAsChild } from "./shared/outputs";
@@ -122,7 +122,7 @@ export class MesosSite extends pulumi.ComponentResource {
         this.#outputs = outputs;
         this.cluster = outputs.read((site) => site.cluster);
         this.operator = {
-            principal: asString(asObject(asObject(written.masters)["existing"])["reader"]) || operatorPrincipal,
+            principal: peekField(written, "masters")?.existing?.reader ?? operatorPrincipal,
             secret: outputs.read((site) => site.operator.secret),
         };
         this.authorities = outputs.read((site) => site.authorities);

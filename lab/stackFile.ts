@@ -1,14 +1,14 @@
 /** Adds parts of a site to the lab's stack file, which belongs to the user: its comments and changed values stay. */
 import { isDeepStrictEqual } from "node:util";
 import { type Document, isMap, isScalar, isSeq, type Node, parseDocument, type YAMLMap, type YAMLSeq } from "yaml";
-import { asObject, type JsonObject } from "../common/json";
+import { isObject, type JsonObject } from "../common/json";
 
 const SITE_PATH = ["config", "pulumi-mesos:site"];
 
 /** Items of a list are the same if their names are. */
 function identify(item: unknown): unknown {
     const value: unknown = (item as Node).toJSON();
-    return asObject(value)["name"] ?? value;
+    return (isObject(value) ? value["name"] : undefined) ?? value;
 }
 
 function addItems(list: YAMLSeq, part: YAMLSeq): void {
@@ -17,22 +17,22 @@ function addItems(list: YAMLSeq, part: YAMLSeq): void {
 }
 
 /** @param bare what the bare site has here */
-function addFields(map: YAMLMap, part: YAMLMap, bare: JsonObject): void {
+function addFields(map: YAMLMap, part: YAMLMap, bare: unknown): void {
     for (const pair of part.items) {
         const key = String(pair.key);
         const present: unknown = map.get(key, true);
-        const wanted = pair.value;
+        const [wanted, original] = [pair.value, isMap(bare) ? bare.get(key) : undefined];
         if (present === undefined) map.items.push(pair);
-        else if (isMap(present) && isMap(wanted)) addFields(present, wanted, asObject(bare[key]));
+        else if (isMap(present) && isMap(wanted)) addFields(present, wanted, original);
         else if (isSeq(present) && isSeq(wanted)) addItems(present, wanted);
-        else if (isScalar(present) && present.value === bare[key]) map.set(key, wanted);
+        else if (isScalar(present) && present.value === original) map.set(key, wanted);
     }
 }
 
 export class LabStackFile {
     private readonly document: Document;
     private readonly site: YAMLMap;
-    private readonly bare: JsonObject;
+    private readonly bare: unknown;
     private readonly before: JsonObject;
 
     /**
@@ -49,11 +49,11 @@ export class LabStackFile {
             throw new Error('Pulumi.lab.yaml has errors: "pulumi-mesos check -s lab" lists them');
         this.site = site;
         this.before = this.declaration;
-        this.bare = asObject((parseDocument(bareText).getIn(SITE_PATH) as YAMLMap).toJSON());
+        this.bare = parseDocument(bareText).getIn(SITE_PATH);
     }
 
     public get declaration(): JsonObject {
-        return asObject(this.site.toJS(this.document));
+        return this.site.toJS(this.document) as JsonObject;
     }
 
     public get text(): string {
@@ -68,10 +68,9 @@ export class LabStackFile {
 
     /** Whether the site has every field of a part, with any value. */
     public has(part: string): boolean {
-        const hasFields = (present: JsonObject, wanted: JsonObject): boolean =>
-            Object.entries(wanted).every(
-                ([key, value]) => key in present && hasFields(asObject(present[key]), asObject(value)),
-            );
-        return hasFields(this.declaration, asObject(parseDocument(part).toJS()));
+        const hasFields = (present: unknown, wanted: unknown): boolean =>
+            !isObject(wanted) ||
+            Object.entries(wanted).every(([key, value]) => isObject(present) && key in present && hasFields(present[key], value));
+        return hasFields(this.declaration, parseDocument(part).toJS());
     }
 }

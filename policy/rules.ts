@@ -6,9 +6,9 @@ import { roundAmount } from "../definitions/mesos/amounts";
 import { sum } from "../definitions/placement/amounts";
 import { matchesPattern } from "../common/formats/pattern";
 import { groupBy } from "../common/groupBy";
-import { asString, asObject, objectsIn } from "../common/json";
 import { readFlags } from "../site/change/plannedFlags";
 import { describeMisfit, Headroom, type Misfit } from "../site/deployed/headroom";
+import { type DeployedService, listFilePaths, readDeployedFile, SERVICES, WORK } from "../site/deployed/resources";
 
 /** A resource as the engine has it. Unknown values are left out. */
 export interface DeclaredResource {
@@ -28,15 +28,11 @@ export interface Violation {
 
 const QUORUM_KINDS = ["zookeeper", "mesosMaster"];
 
-const findHostConfigs = (all: readonly DeclaredResource[]): DeclaredResource[] =>
-    all.filter(({ type }) => type === "mesos:index:HostConfig");
+/** The readers take the properties as `inputs`. */
+const withInputs = (all: readonly DeclaredResource[]) => all.map((resource) => ({ ...resource, inputs: resource.props }));
+const listServices = (all: readonly DeclaredResource[]) => SERVICES.list(withInputs(all));
 const findDefinitions = (all: readonly DeclaredResource[]): DeclaredResource[] =>
     all.filter(({ type }) => /^mesos:index:(MarathonApp|MarathonPod|MetronomeJob)$/.test(type));
-
-const serviceOf = ({ props }: DeclaredResource) => asObject(props["service"]);
-const kindOf = (resource: DeclaredResource): string => asString(serviceOf(resource)["kind"]);
-const hostOf = ({ props }: DeclaredResource): string => asString(props["host"]);
-const zoneOf = ({ props }: DeclaredResource): string => asString(props["zone"]);
 
 const createViolation = ({ urn, name }: DeclaredResource, message: string): Violation => ({
     urn,
@@ -48,18 +44,16 @@ export function checkZones(
     all: readonly DeclaredResource[],
     { quorum, pools }: { quorum: number; pools: number },
 ): Violation[] {
-    const tierOf = ({ props }: DeclaredResource): string => asString(asObject(props["rollout"])["tier"]);
-    const hosts = findHostConfigs(all).filter((host) => [...QUORUM_KINDS, "mesosAgent"].includes(kindOf(host)));
-    return [...new Set(hosts.map(tierOf))].flatMap((tier) => {
-        const members = hosts.filter((host) => tierOf(host) === tier);
-        const [first] = members as [DeclaredResource];
-        const zones = [...new Set(members.map(zoneOf).filter((zone) => zone !== ""))].sort();
+    const hosts = listServices(all).filter(({ service }) => [...QUORUM_KINDS, "mesosAgent"].includes(service.kind));
+    return [...groupBy(hosts, ({ rollout }) => rollout.tier)].flatMap(([tier, members]) => {
+        const [{ service, resource }] = members;
+        const zones = [...new Set(members.flatMap(({ zone }) => zone || []))].sort();
         // One host cannot be in two zones.
-        const required = Math.min(QUORUM_KINDS.includes(kindOf(first)) ? quorum : pools, members.length);
+        const required = Math.min(QUORUM_KINDS.includes(service.kind) ? quorum : pools, members.length);
         if (zones.length >= required) return [];
         const found = `${members.length} hosts in ${zones.length} zone${zones.length === 1 ? "" : "s"}`;
         const message = `${tier}: ${found} (${zones.join(", ") || "none is known"}); ${required} are required`;
-        return [{ urn: first.urn, message }];
+        return [{ urn: resource.urn, message }];
     });
 }
 
@@ -71,10 +65,11 @@ export function checkProtection(
     const findReason = (resource: DeclaredResource): string | undefined => {
         if (resource.type === "openstack:blockstorage/volume:Volume")
             return volumes ? "it is a data volume" : undefined;
-        if (resource.type !== "mesos:index:HostConfig") return undefined;
-        const pattern = hosts.find((one) => matchesPattern(hostOf(resource), one));
+        const [declared] = listServices([resource]);
+        if (declared === undefined) return undefined;
+        const pattern = hosts.find((one) => matchesPattern(declared.host, one));
         if (pattern !== undefined) return `its host matches ${pattern}`;
-        return quorum && QUORUM_KINDS.includes(kindOf(resource)) ? "it is part of a quorum" : undefined;
+        return quorum && QUORUM_KINDS.includes(declared.service.kind) ? "it is part of a quorum" : undefined;
     };
     return all.flatMap((resource) => {
         const reason = resource.protect ? undefined : findReason(resource);
@@ -85,10 +80,9 @@ export function checkProtection(
 }
 
 /** The flags of a master or agent. */
-function flagsOf({ props }: DeclaredResource): ReadonlyMap<string, string> {
-    const files = Object.entries(asObject(props["files"]));
-    const [path = "", file] = files.find(([name]) => /\/(master|agent)\.env$/.test(name)) ?? [];
-    return new Map(Object.entries(readFlags({ [path]: { content: asString(asObject(file)["content"]) } }, path)));
+function flagsOf(service: Pick<DeployedService, "files">): ReadonlyMap<string, string> {
+    const path = listFilePaths(service).find((name) => /\/(master|agent)\.env$/.test(name)) ?? "";
+    return new Map(Object.entries(readFlags({ [path]: { content: readDeployedFile(service, path) } }, path)));
 }
 
 const authenticationFlags: Readonly<Record<string, readonly string[]>> = {
@@ -103,12 +97,12 @@ const authenticationFlags: Readonly<Record<string, readonly string[]>> = {
 
 /** Masters and agents authenticate all of their clients. */
 export function checkAuthentication(all: readonly DeclaredResource[]): Violation[] {
-    return findHostConfigs(all).flatMap((host) => {
+    return listServices(all).flatMap((host) => {
         const flags = flagsOf(host);
-        const off = (authenticationFlags[kindOf(host)] ?? []).filter((flag) => flags.get(flag) !== "true");
+        const off = (authenticationFlags[host.service.kind] ?? []).filter((flag) => flags.get(flag) !== "true");
         if (flags.size === 0 || off.length === 0) return [];
         const verb = off.length === 1 ? "is" : "are";
-        return [createViolation(host, `${off.join(", ")} ${verb} off: anyone who reaches the port may use it`)];
+        return [createViolation(host.resource, `${off.join(", ")} ${verb} off: anyone who reaches the port may use it`)];
     });
 }
 
@@ -126,9 +120,9 @@ export function checkVersions(
         return isAllowed ? undefined : `package ${name} ${version} is not one of ${patterns.join(", ")}`;
     };
     const found = new Map<string, Violation>();
-    for (const host of findHostConfigs(all))
-        for (const { name, provides = name, version } of objectsIn(host.props["packages"])) {
-            const fault = findFault(asString(name), asString(provides), asString(version));
+    for (const { resource: host, packages = [] } of listServices(all))
+        for (const { name = "", provides = name, version = "" } of packages) {
+            const fault = findFault(name, provides, version);
             if (fault !== undefined && !found.has(fault))
                 found.set(fault, { urn: host.urn, message: `${host.name} and similar hosts: ${fault}` });
         }
@@ -173,9 +167,9 @@ export function checkHeadroom(
 ): Violation[] {
     const first = findDefinitions(all).find(({ type }) => !type.endsWith("MetronomeJob"));
     // Without pools, the apps run on agents that the stack does not know.
-    const hasAgents = findHostConfigs(all).some((host) => kindOf(host) === "mesosAgent");
+    const hasAgents = listServices(all).some((host) => host.service.kind === "mesosAgent");
     if (first === undefined || !hasAgents) return [];
-    const headroom = new Headroom(all.map(({ type, props }) => ({ type, inputs: props })));
+    const headroom = new Headroom(withInputs(all));
     const zones = Array.from(
         groupBy(headroom.agents, ({ zone }) => zone),
         ([zone, agents]) => ({ zone, ...sum(agents.map(({ capacity }) => capacity)) }),
@@ -200,17 +194,16 @@ export function checkNaming(
     { hosts, pools, apps }: { hosts: string; pools: string; apps: string },
 ): Violation[] {
     const checkName = ({ urn }: DeclaredResource, what: string, name: unknown, pattern: string): Violation[] => {
-        const text = asString(name);
-        if (pattern === "" || text === "" || new RegExp(pattern).test(text)) return [];
-        return [{ urn, message: `the name of ${what} ${text} does not match ${pattern}` }];
+        if (pattern === "" || typeof name !== "string" || new RegExp(pattern).test(name)) return [];
+        return [{ urn, message: `the name of ${what} ${name} does not match ${pattern}` }];
     };
     return [
-        ...findHostConfigs(all).flatMap((host) => [
-            ...checkName(host, "host", hostOf(host), hosts),
-            ...checkName(host, "pool", serviceOf(host)["pool"], pools),
+        ...listServices(all).flatMap(({ resource, host, service }) => [
+            ...checkName(resource, "host", host, hosts),
+            ...("pool" in service ? checkName(resource, "pool", service.pool, pools) : []),
         ]),
-        ...findDefinitions(all).flatMap((resource) =>
-            checkName(resource, "app or job", asObject(resource.props["definition"])["id"], apps),
+        ...WORK.list(withInputs(all)).flatMap(({ resource, definition }) =>
+            checkName(resource, "app or job", definition["id"], apps),
         ),
     ];
 }

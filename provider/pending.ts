@@ -3,6 +3,7 @@
  * new inputs. The outputs therefore keep the inputs that still apply, and the engine is told to read the resource before its next
  * update. That read returns them, so checks and differences start from what is really on the host.
  */
+import type { RecordedResource } from "../clients/pulumiState";
 import { asObject, isObject, type JsonObject } from "../common/json";
 import type { DecodedProperties, Path, Properties } from "./wire";
 
@@ -21,6 +22,12 @@ export interface Pending {
 
 export const findPending = (outputs: JsonObject | undefined): Pending | undefined =>
     isObject(outputs?.[PENDING]) ? (outputs[PENDING] as unknown as Pending) : undefined;
+
+/** A host with a pending change still has its previous settings. */
+export function asApplied(resource: RecordedResource): RecordedResource {
+    const applied = findPending(resource.outputs)?.applied;
+    return applied === undefined ? resource : { ...resource, inputs: applied };
+}
 
 /** @param pending undefined removes the record */
 export function withPending(outputs: Properties, pending: Pending | undefined): Properties {

@@ -8,10 +8,10 @@ import { dirname, join, resolve } from "node:path";
 import { currentEnvironment, type Environment, PLACEHOLDER_URL, readCloudsFile } from "../clients/openstack/cloudFiles";
 import { findDomainUse, readCloudSettings } from "../clients/openstack/credentials";
 import { UserError } from "../common/errors";
-import { asObject, asString } from "../common/json";
 import { PROJECT_DIR } from "../common/project";
 import { warn } from "../common/warn";
 import { loadStack } from "../site/load";
+import { peekField } from "../site/peekField";
 import type { StackLocation } from "./location";
 
 type Variables = Record<string, string>;
@@ -37,11 +37,10 @@ function tryReading<T>(read: () => T): T | undefined {
 function listNamedClouds(file: string, { env }: Environment): NamedCloud[] {
     // Large stack files take a while to load.
     if (!existsSync(file) || !readFileSync(file, "utf8").includes("openstack")) return [];
-    const { projects } = asObject(asObject(loadStack(file).config)["openstack"]);
-    return Object.values(asObject(projects)).flatMap((project) => {
-        const { cloud, authUrl, region } = asObject(project);
-        const name = asString(cloud ?? (authUrl === undefined ? env["OS_CLOUD"] : undefined));
-        return name === "" ? [] : [{ cloud: name, region: asString(region) || undefined }];
+    const { projects = {} } = peekField(loadStack(file).config, "openstack") ?? {};
+    return Object.values(projects).flatMap(({ cloud, authUrl, region }) => {
+        const name = cloud ?? (authUrl === undefined ? env["OS_CLOUD"] : undefined);
+        return name ? [{ cloud: name, region: region || undefined }] : [];
     });
 }
 

@@ -3,9 +3,10 @@ import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import type { RecordedResource } from "../clients/pulumiState";
 import { UsageError } from "../common/errors";
-import { asObject, asString, type Json } from "../common/json";
+import type { Json } from "../common/json";
 import { listSiteRecords } from "../site/deployed/record";
 import { expandHome, loadStack } from "../site/load";
+import { peekField } from "../site/peekField";
 import { omitRemovedFields } from "../site/upgrade/removedFields";
 import { locateStack, type RecordedSite, type StackLocation } from "./location";
 import { runsPackageProgram } from "./program/packageProgram";
@@ -29,7 +30,7 @@ export function listRecordedSites(resources: readonly RecordedResource[]): Recor
     return listSiteRecords(resources).flatMap(({ name, declaration, secrets }) => {
         if (declaration === undefined) return [];
         const written = omitRemovedFields(JSON.parse(declaration) as Json);
-        const cluster = asString(asObject(written)["cluster"]);
+        const cluster = peekField(written, "cluster") ?? "";
         return { name, cluster, config: expandHome(written), secrets, resources };
     });
 }
@@ -68,7 +69,7 @@ export async function locateSite(
     const location = locateStack(options, false);
     const { cluster } = options;
     const hasSite = declaresSite(location.file);
-    if (hasSite && (cluster === undefined || asObject(loadStack(location.file).config)["cluster"] === cluster))
+    if (hasSite && (cluster === undefined || peekField(loadStack(location.file).config, "cluster") === cluster))
         return location;
     const sites = await listProgramSites(location);
     const [recorded, ...others] = sites.filter((site) => cluster === undefined || site.cluster === cluster);

@@ -1,7 +1,8 @@
 /** A backup has the stack's secrets without the stack's own encryption, so that it outlives a passphrase, a key service or Pulumi Cloud. */
 import { parse } from "yaml";
 import { UserError } from "../common/errors";
-import { asObject, type Json } from "../common/json";
+import { isObject, type Json } from "../common/json";
+import { stackFileSchema } from "./engine/formats";
 import type { PulumiStack } from "./pulumiStack";
 
 /** An encrypted value of a stack file. */
@@ -19,14 +20,15 @@ export interface RevealedStack {
 
 function findEncrypted(value: Json | undefined, path: EncryptedSetting["path"]): EncryptedSetting[] {
     if (Array.isArray(value)) return value.flatMap((item: Json, index) => findEncrypted(item, [...path, index]));
-    const fields = Object.entries(asObject(value));
-    const ciphertext = asObject(value)["secure"];
+    if (!isObject(value)) return [];
+    const fields = Object.entries(value);
+    const ciphertext = value["secure"];
     if (typeof ciphertext === "string" && fields.length === 1) return [{ path, ciphertext }];
     return fields.flatMap(([key, field]) => findEncrypted(field, [...path, key]));
 }
 
 export const listEncryptedSettings = (stackFileText: string): EncryptedSetting[] =>
-    findEncrypted(asObject(parse(stackFileText) as Json)["config"], []);
+    findEncrypted(stackFileSchema.safeParse(parse(stackFileText)).data?.config, []);
 
 /** As `pulumi config --path` reads it. */
 export const formatSettingPath = ({ path: [key, ...below] }: EncryptedSetting): string =>

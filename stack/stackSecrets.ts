@@ -1,7 +1,8 @@
 /** The secrets of a stack with which commands ask the site's servers. */
+import * as z from "zod";
 import type { Credential } from "../clients/credential";
-import { asObject, asString, objectsIn } from "../common/json";
 import type { SiteRecord } from "../site/deployed/record";
+import { readDeployedFiles } from "../site/deployed/resources";
 import { withAuthorities } from "../site/plan/certificates";
 import { agentPaths } from "../site/plan/paths";
 import type { SitePlan } from "../site/plan/types";
@@ -36,19 +37,19 @@ export interface StackSecrets {
     readonly plan: SitePlan;
 }
 
+const credentialsSchema = z.object({ credentials: z.array(z.object({ secret: z.string() })) });
+
 function hasPassword(credentials: string, password: string): boolean {
     try {
-        return objectsIn(asObject(JSON.parse(credentials))["credentials"]).some(({ secret }) => secret === password);
+        return credentialsSchema.parse(JSON.parse(credentials)).credentials.some(({ secret }) => secret === password);
     } catch {
         return false;
     }
 }
 
 async function isOnAgents(state: State, { secret }: Credential): Promise<boolean> {
-    return (await state.revealResources()).some(({ inputs: { files } = {} }) => {
-        const { content } = asObject(asObject(files)[agentPaths.httpCredentials]);
-        return content !== undefined && hasPassword(asString(content), secret);
-    });
+    const files = readDeployedFiles(await state.revealResources(), agentPaths.httpCredentials);
+    return files.some((credentials) => hasPassword(credentials, secret));
 }
 
 /** Reads the record of the last `up`. Without one, the command continues without them. */

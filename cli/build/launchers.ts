@@ -1,9 +1,9 @@
 /** The store's launcher, as the command reaches it. */
+import * as z from "zod";
 import { requestText, toSecureUrl } from "../../clients/http/request";
 import type { Route } from "../../clients/ssh/connection";
 import { formatCommand } from "../../common/commandText";
 import { firstLine } from "../../common/errors";
-import { asObject, asString } from "../../common/json";
 import type { Launcher } from "../../workloads/builds/program/launcher/launcher";
 import type { LauncherStatus } from "../../workloads/builds/program/launcher/storeLauncher";
 import type { SelectedBuild } from "./selectBuild";
@@ -54,7 +54,7 @@ export function openStore({ page, route, token, ca }: StoreAccess, variant?: Sel
         },
         async startRun(job) {
             const answer = await request("POST", `jobs/${job}/runs`, variant && JSON.stringify(variant));
-            return asString(asObject(JSON.parse(answer))["id"]);
+            return z.object({ id: z.string() }).parse(JSON.parse(answer)).id;
         },
         async stopRun(job, id) {
             await request("POST", `jobs/${job}/runs/${id}/stop`);

@@ -1,5 +1,5 @@
 /** Where a text of a definition probably has passwords. A harmless value that is taken for one costs little. */
-import { asString, isObject, type Json } from "../../common/json";
+import { isObject, type Json } from "../../common/json";
 import type { Key } from "../../common/source/positions";
 import { findRandomTexts, isJumbled, type Span } from "./randomTexts";
 
@@ -105,7 +105,10 @@ export function mapTexts(
 ): Json {
     if (typeof value === "string") return change({ text: value, path, previous });
     if (Array.isArray(value))
-        return value.map((item, index) => mapTexts(item, change, [...path, index], asString(value[index - 1])));
+        return value.map((item, index) => {
+            const before = value[index - 1];
+            return mapTexts(item, change, [...path, index], typeof before === "string" ? before : "");
+        });
     if (!isObject(value)) return value;
     return Object.fromEntries(
         Object.entries(value).map(([key, item]) => [key, mapTexts(item, change, [...path, key])]),

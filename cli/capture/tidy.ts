@@ -3,7 +3,7 @@ import { stableText } from "../../definitions/compare";
 import type { Finding } from "../../definitions/finding";
 import { inspectApp, inspectPod, type MarathonFacts } from "../../definitions/marathon";
 import { inspectJob, normalizeSchedule } from "../../definitions/metronome";
-import { isObject, type Json, type JsonObject, objectsIn, omitKeys } from "../../common/json";
+import { isObject, type Json, type JsonObject, omitKeys } from "../../common/json";
 
 export interface Tidied {
     readonly definition: JsonObject;
@@ -55,7 +55,7 @@ export const tidyItem = (kind: "app" | "pod", live: JsonObject, facts: MarathonF
 /** @param live with its schedules */
 export function tidyJob(live: JsonObject): Tidied {
     const job = tidy(omitKeys(live, "schedules"), (definition) => inspectJob(definition));
-    const schedules = objectsIn(live["schedules"]).map(
+    const schedules = [live["schedules"]].flat().filter(isObject).map(
         (schedule) => tidy(schedule, (one) => ({ normal: normalizeSchedule(one), findings: [] })).definition,
     );
     return schedules.length === 0 ? job : { ...job, definition: { ...job.definition, schedules } };

@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { isMap, parse, parseDocument, stringify, visit } from "yaml";
 import { quoteForShell } from "../../common/formats/shell";
-import { asObject, type JsonObject, omitUndefined } from "../../common/json";
+import { type JsonObject, omitUndefined } from "../../common/json";
 import { listTree } from "../../common/listTree";
 import { PROJECT_DIR } from "../../common/project";
 import { readSourceFile } from "../../common/source/sourceFile";
@@ -36,11 +36,19 @@ export function removeEncryption(text: string): string {
     return document.toString({ lineWidth: 0 });
 }
 
+/** The parts of the package's own Pulumi.prod.yaml that the demo changes. */
+interface ExampleSite {
+    readonly hosts: Record<string, JsonObject>;
+    readonly masters: JsonObject;
+    readonly pools: Readonly<Record<string, JsonObject>>;
+    openstack?: unknown;
+}
+
 /** Makes all machines registered hosts without setup scripts, so that the demo needs no cloud and no plugin but its own. */
 function simplifyHosts(text: string): string {
-    const stack = parse(text) as JsonObject;
-    const site = SITE_PATH.reduce((parent, key) => asObject(parent[key]), stack);
-    const hosts = asObject(site["hosts"]);
+    const stack = parse(text) as { config: { "pulumi-mesos:site": ExampleSite } };
+    const site = stack.config["pulumi-mesos:site"];
+    const { hosts } = site;
     let next = 11;
     const assignAddresses = (range: string): string => {
         const first = next;
@@ -48,12 +56,11 @@ function simplifyHosts(text: string): string {
         return `192.0.2.[${first}-${next - 1}]`;
     };
     for (const [name, host] of Object.entries(hosts)) {
-        const { address = assignAddresses(name), zone, protect, ssh } = asObject(host);
+        const { address = assignAddresses(name), zone, protect, ssh } = host;
         hosts[name] = omitUndefined({ kind: "bareMetal", address, zone, protect, ssh });
     }
-    for (const section of [site["masters"], ...Object.values(asObject(site["pools"]))])
-        delete asObject(section)["setup"];
-    delete site["openstack"];
+    for (const section of [site.masters, ...Object.values(site.pools)]) delete section["setup"];
+    delete site.openstack;
     return stringify(stack, { defaultStringType: "QUOTE_DOUBLE", defaultKeyType: "PLAIN", lineWidth: 0 });
 }
 

@@ -3,7 +3,7 @@
  * recorded, and the servers are simulated: all are healthy, and none of these clients can open a connection.
  */
 import type { MesosClient } from "../../clients/mesos/client";
-import { asObject, asString, UNKNOWN } from "../../common/json";
+import { formatValue, isObject, UNKNOWN } from "../../common/json";
 import { certificateType } from "../../provider/resources/certificate";
 import { certificateAuthorityType } from "../../provider/resources/certificateAuthority";
 import { Connections } from "../../provider/resources/connections";
@@ -57,7 +57,7 @@ const clients: Clients = {
         }),
 };
 
-const idOf = ({ definition }: Properties): string => asString(asObject(definition)["id"]);
+const idOf = ({ definition }: Properties): string => (isObject(definition) ? formatValue(definition["id"]) : "");
 
 const recordCreation =
     (outputsOf: (inputs: Properties) => Properties): ResourceType["create"] =>
@@ -98,7 +98,7 @@ export function createSimulatedTypes(): Readonly<Record<string, ResourceType>> {
             ...hostConfigType(hostDependencies(clients)),
             create: recordCreation(({ host = "", connection }) => ({
                 host,
-                address: asObject(connection)["address"] ?? "",
+                address: isObject(connection) ? formatValue(connection["address"]) : "",
                 system: "simulated",
                 packages: {},
             })),

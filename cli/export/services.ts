@@ -1,12 +1,12 @@
 /** The services in Pulumi's state, as the role of an exported playbook takes them. */
 import { resolveLocalPath } from "../../clients/localPath";
 import { parseExport, type RecordedResource } from "../../clients/pulumiState";
-import { asObject } from "../../common/json";
 import { readContent } from "../../common/programMark";
 import { type HostConfigInputs, parseHostConfig } from "../../provider/host/config";
 import { buildHostRequest, type FileState, type HostRequest } from "../../provider/host/inspect";
 import { officialNode } from "../../provider/host/packages";
 import { driverFiles } from "../../provider/host/schedulerDriver";
+import { SERVICES } from "../../site/deployed/resources";
 import type { Artifact, RepositoryKey } from "../../site/plan/types";
 import { serviceKinds } from "../../site/serviceKinds";
 
@@ -54,14 +54,12 @@ export interface ExportedService extends Omit<HostRequest, "files" | "artifacts"
  * @param revealed the same resources with their secrets; none to leave the secrets out
  */
 export function readServices(encrypted: string, revealed: readonly RecordedResource[]): DeployedService[] {
-    const revealedInputs = new Map(revealed.map(({ urn, inputs }) => [urn, inputs]));
+    const revealedFiles = new Map(SERVICES.list(revealed).map(({ resource, files }) => [resource.urn, files]));
     return parseExport(encrypted).flatMap(({ urn, type, inputs = {} }) => {
         if (type !== "mesos:index:HostConfig") return [];
         const recorded = parseHostConfig(inputs);
-        const contentOf = (path: string): unknown =>
-            asObject(asObject((revealedInputs.get(urn) ?? inputs)["files"])[path])["content"];
         const files = Object.entries(recorded.files).map(([path, file]): ServiceFile => {
-            const text = contentOf(path);
+            const text: unknown = revealedFiles.get(urn)?.[path]?.content ?? file.content;
             const content = typeof text === "string" ? readContent(text) : undefined;
             return { path, content, isSecret: typeof file.content !== "string" };
         });

@@ -4,8 +4,8 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { findPulumiProject, listStackFiles } from "../../clients/pulumiProject";
 import { quoteForShell } from "../../common/formats/shell";
-import { asObject, asString } from "../../common/json";
 import { loadStack } from "../../site/load";
+import { peekField } from "../../site/peekField";
 import { findOwnProgram, inspectProgram } from "../../stack/program/inspect";
 import { locateStack } from "../../stack/stackFiles";
 import { exampleAnswers, type SiteAnswers } from "./answers";
@@ -41,7 +41,7 @@ async function readPipelineSite(folder: string, answers: SiteAnswers | undefined
     // A new program cannot run before its packages are installed.
     const isNew = isProgram && answers !== undefined;
     const sites = isNew ? [{ ssh: answers }] : await Promise.all(stacks.map((stack) => readSites(folder, stack)));
-    const keyFiles = sites.flat().map((site) => asString(asObject(asObject(site)["ssh"])["privateKeyFile"]));
+    const keyFiles = sites.flat().map((site) => peekField(site, "ssh")?.privateKeyFile);
     const keyFile = keyFiles.find(Boolean) ?? exampleAnswers.privateKeyFile;
     return { stacks: stacks.join(" ") || "prod", keyFile: quotePath(keyFile), isProgram };
 }

@@ -1,19 +1,39 @@
 /** Where this package came from. Its name in the npm registry is not ours, so a version alone could install somebody else's code. */
 import { existsSync } from "node:fs";
 import { relative, resolve, sep } from "node:path";
-import { asObject, asString, type JsonObject } from "../../common/json";
+import * as z from "zod";
+import { UserError } from "../../common/errors";
 import { readJsonFile } from "../../common/source/sourceFile";
 
 const NAME = "pulumi-mesos";
 
-export const readObject = (file: string): JsonObject => (existsSync(file) ? asObject(readJsonFile(file)) : {});
+const entries = z.record(z.string(), z.string()).optional();
+
+const manifestSchema = z.looseObject({
+    dependencies: entries,
+    devDependencies: entries,
+    peerDependencies: entries,
+    scripts: entries,
+});
+
+const lockSchema = z.object({ packages: z.record(z.string(), z.object({ resolved: z.string().optional() })) });
+
+/** @returns an empty one if the folder has no package.json @throws {UserError} if that is invalid */
+export function readManifest(folder: string): z.output<typeof manifestSchema> {
+    const file = resolve(folder, "package.json");
+    const manifest = existsSync(file) ? readJsonFile(file) : {};
+    const { error } = manifestSchema.safeParse(manifest);
+    if (error !== undefined) throw new UserError(`${file} is invalid:\n${z.prettifyError(error)}`);
+    // The parsed value would have its keys in another order.
+    return manifest as z.output<typeof manifestSchema>;
+}
 
 /** npm records the exact source, with the commit. Of other package managers, only the declared dependency is known. */
 function readSource(owner: string, installed: string): string {
-    const { packages } = readObject(resolve(owner, "node_modules", ".package-lock.json"));
-    const { dependencies, devDependencies } = readObject(resolve(owner, "package.json"));
-    const { resolved } = asObject(asObject(packages)[relative(owner, installed)]);
-    return asString(resolved ?? asObject(dependencies)[NAME] ?? asObject(devDependencies)[NAME]);
+    const lockFile = resolve(owner, "node_modules", ".package-lock.json");
+    const lock = existsSync(lockFile) ? lockSchema.safeParse(readJsonFile(lockFile)).data : undefined;
+    const { dependencies, devDependencies } = readManifest(owner);
+    return lock?.packages[relative(owner, installed)]?.resolved ?? dependencies?.[NAME] ?? devDependencies?.[NAME] ?? "";
 }
 
 /** package.json will be committed. SSH needs its user name; over HTTP that may be a token. */

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { PROJECT_FILES } from "../../clients/localPath";
 import { UsageError } from "../../common/errors";
-import { asObject, asString, type JsonObject } from "../../common/json";
+import type { JsonObject } from "../../common/json";
 import { PROJECT_DIR } from "../../common/project";
 import { expandRanges } from "../../site/hostRanges";
 import { parseStack } from "../../site/load";
@@ -11,7 +11,7 @@ import type { SiteDeclaration } from "../../site/schema";
 import { renderProgramProject } from "../../stack/projectFile";
 import { projectNameFor, quote } from "./files";
 import { renderProgram } from "./program";
-import { findPackageSource, readObject } from "./source";
+import { findPackageSource, readManifest } from "./source";
 
 export const PROGRAM_FILE = "index.ts";
 
@@ -68,16 +68,16 @@ test("the site passes its checks, and has a master", async () => {
 
 /** Installing this package has usually created the file. Its entries stay as they are. */
 function completePackage(folder: string): string {
-    const present = readObject(join(folder, "package.json"));
-    const declared = { ...asObject(present["dependencies"]), ...asObject(present["devDependencies"]) };
-    const add = (section: string, entries: JsonObject): JsonObject => ({
+    const present = readManifest(folder);
+    const { scripts } = present;
+    const declared = { ...present.dependencies, ...present.devDependencies };
+    const add = (section: "dependencies" | "devDependencies", entries: JsonObject): JsonObject => ({
         ...Object.fromEntries(Object.entries(entries).filter(([name]) => !(name in declared))),
-        ...asObject(present[section]),
+        ...present[section],
     });
-    const sdk = asObject(readObject(join(PROJECT_DIR, "package.json"))["peerDependencies"]);
-    const scripts = asObject(present["scripts"]);
+    const sdk = readManifest(PROJECT_DIR).peerDependencies;
     // `npm init` writes a test that always fails.
-    const test = asString(scripts["test"]).replace(/.*no test specified.*/, "") || "tsc && jest";
+    const test = scripts?.["test"]?.replace(/.*no test specified.*/, "") || "tsc && jest";
     const manifest = {
         name: projectNameFor(folder).toLowerCase(),
         private: true,
@@ -97,7 +97,7 @@ export function requireNewProject(folder: string): void {
         throw new UsageError(
             `--language typescript creates a whole project, but ${join(folder, taken)} exists\n  fix: choose another folder with -C; docs/programs.md says how to add a site to your own program`,
         );
-    if (readObject(join(folder, "package.json"))["type"] === "module")
+    if (readManifest(folder)["type"] === "module")
         throw new UsageError(
             `${join(folder, "package.json")} has "type": "module", but the project is in CommonJS\n  fix: remove that entry, or choose another folder with -C`,
         );

@@ -7,9 +7,9 @@ import { formatNames } from "../../common/wording";
 import { encodeFact, type Fact } from "../../provider/facts";
 import { PoolCloud } from "../../provider/functions/poolCloud";
 import type { SitePlan } from "../../site";
-import { listRecordedServices } from "../../site/change/hostRename";
 import { readMachines } from "../../site/deployed/machines";
 import { PoolMembers } from "../../site/deployed/poolMembers";
+import { listRecordedServices } from "../../site/deployed/resources";
 import { AppRoom, chooseHostsForApps, listNewInstances, type Room } from "../../site/deployed/roomForApps";
 import {
     chooseMembers,

@@ -3,8 +3,8 @@ import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
 import { resolveLocalPath } from "../../clients/localPath";
 import type { RecordedResource } from "../../clients/pulumiState";
-import { asObject, asString } from "../../common/json";
 import { readSourceFile } from "../../common/source/sourceFile";
+import { INSTANCES } from "../../site/deployed/resources";
 import { parsePublicKeys, PUBLIC_KEY_FORM } from "../../site/plan/publicKeys";
 import type { InstancePlan, OpenStackPlan } from "../../site/plan/types";
 import { findProjectRoot } from "../shared/projectRoot";
@@ -72,14 +72,15 @@ export function markFirstBoot({ configDrive, userData }: InstancePlan): Record<s
 export function listMissedSettings(
     plan: InstancePlan,
     keys: readonly string[] | undefined,
-    { inputs = {} }: RecordedResource,
+    recorded: RecordedResource,
 ): string[] {
+    const { metadata = {}, userData = "" } = INSTANCES.read(recorded) ?? {};
     const warnings: string[] = [];
-    if (asObject(inputs["metadata"])[BOOT_MARK] !== markFirstBoot(plan)[BOOT_MARK])
+    if (metadata[BOOT_MARK] !== markFirstBoot(plan)[BOOT_MARK])
         warnings.push(
             `the changed \`userData\` or \`configDrive\` reaches only new machines\n  fix: to replace the present ones, raise the \`generation\` of the image ${plan.image}`,
         );
-    const given = /^ssh_authorized_keys: .*/m.exec(asString(inputs["userData"]))?.[0];
+    const given = /^ssh_authorized_keys: .*/m.exec(userData)?.[0];
     const listBodies = (text: string): string => (text.match(/AAAA[\w+/=]+/g) ?? []).sort().join();
     if (
         plan.keyPair !== "" &&

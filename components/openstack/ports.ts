@@ -1,7 +1,7 @@
 /** The ports of virtual machines. They outlive the instances, and so do their addresses. */
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
-import { asString, objectsIn } from "../../common/json";
+import { PORTS } from "../../site/deployed/resources";
 import { siteMark } from "../../site/plan/cloudNames";
 import type { InstancePlan, OpenStackPlan } from "../../site/plan/types";
 import { resolveOutput } from "../shared/outputs";
@@ -68,8 +68,7 @@ export function createPort(
 export async function createAssignedPort(owner: PortOwner, network: SiteNetwork): Promise<openstack.networking.Port> {
     const { host, failureDomain } = owner.plan;
     const subnet = failureDomain.subnet ?? network.subnet;
-    const [recorded] = objectsIn(owner.project.findRecorded(`${host}-port`)?.inputs?.["fixedIps"]);
-    const former = asString(recorded?.["subnetId"]);
+    const former = PORTS.read(owner.project.findRecorded(`${host}-port`))?.fixedIps?.[0]?.subnetId ?? "";
     const isMoved = former !== "" && subnet !== undefined && former !== (await resolveOutput(pulumi.output(subnet)));
     const options = isMoved ? { replaceOnChanges: ["fixedIps"] } : { ignoreChanges: ["fixedIps"] };
     return createPort(owner, { name: host, network, subnet }, options);

@@ -1,9 +1,9 @@
 /** What a program's hosts add to the section `openstack`: their providers, and ports whose addresses Neutron assigns. */
 import type * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
-import { asString } from "../../common/json";
 import { readRunContext } from "../../common/runContext";
 import { checkCloud } from "../../provider/sdk";
+import { HOST_COMPONENTS } from "../../site/deployed/resources";
 import { siteMark } from "../../site/plan/cloudNames";
 import type { SiteDeclaration } from "../../schema/declaration";
 import type { DeclaredHost } from "../shared/host";
@@ -66,7 +66,7 @@ function requireCurrentPlugin(host: DeclaredHost, provider: openstack.Provider):
 async function findAssignedAddress({ component }: DeclaredHost): Promise<string | undefined> {
     const [resources, own] = [readOwnResources(), await readText(component?.urn)];
     const recorded = resources instanceof Error ? undefined : resources.find(({ urn }) => urn === own);
-    return asString(recorded?.outputs?.["assignedAddress"]) || undefined;
+    return HOST_COMPONENTS.read(recorded)?.outputs.assignedAddress || undefined;
 }
 
 async function isForeign(provider: openstack.Provider, networkId: string): Promise<boolean> {

@@ -2,9 +2,9 @@ import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import type { CloudRef } from "../../clients/openstack/credentials";
 import type { RecordedResource } from "../../clients/pulumiState";
-import { asString } from "../../common/json";
 import { CloudProject, cloudRef } from "../../provider/sdk";
 import { localName, readPlace } from "../../site/deployed/place";
+import { KEY_PAIRS } from "../../site/deployed/resources";
 import type { OpenStackPlan, ProjectPlan } from "../../site/plan/types";
 import { waitWithoutDependency } from "../shared/outputs";
 import { scopedName } from "../shared/scope";
@@ -104,8 +104,8 @@ export class Project extends pulumi.ComponentResource {
     /** Released versions created these in Nova. The site no longer needs them, but other machines may. */
     private keepKeyPairs({ keyPairs }: OpenStackPlan): void {
         for (const { name } of this.selectOwn(keyPairs)) {
-            const publicKey = asString(this.findRecorded(this.resourceName(name))?.inputs?.["publicKey"]);
-            if (publicKey !== "")
+            const { publicKey } = KEY_PAIRS.read(this.findRecorded(this.resourceName(name))) ?? {};
+            if (publicKey !== undefined)
                 new openstack.compute.Keypair(this.resourceName(name), { name, publicKey }, this.childOptions());
         }
     }

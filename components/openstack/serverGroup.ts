@@ -1,17 +1,15 @@
 /** Server groups. Their policy is a string for the plugin, but a list in the npm package and in older states. */
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
-import { asString } from "../../common/json";
+import { SERVER_GROUPS } from "../../site/deployed/resources";
 import { readOwnResources } from "../shared/ownState";
-
-const TYPE = "openstack:compute/serverGroup:ServerGroup";
 
 /** The published plugin plans an update for a recorded list, which then fails. A program cannot tell which plugin it has. */
 export function warnOfRecordedLists(): void {
     const resources = readOwnResources();
-    const names = (resources instanceof Error ? [] : resources)
-        .filter(({ type, outputs }) => type === TYPE && Array.isArray(outputs?.["policies"]))
-        .map(({ outputs }) => asString(outputs?.["name"]));
+    const names = SERVER_GROUPS.list(resources instanceof Error ? [] : resources)
+        .filter(({ outputs }) => Array.isArray(outputs.policies))
+        .map(({ outputs }) => outputs.name);
     if (names.length > 0)
         void pulumi.log.warn(
             `the state has server groups in an older form, on which \`up\` fails with Pulumi's published OpenStack plugin: ${names.join(", ")}\n` +

@@ -1,8 +1,8 @@
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import { adviseConsent, confirms } from "../../common/consent";
-import { asString } from "../../common/json";
 import { type ConnectionArgs, Machine, type MachineArgs } from "../../provider/sdk";
+import { PLACED_PARTS } from "../../site/deployed/resources";
 import { siteMark } from "../../site/plan/cloudNames";
 import { MEMBER_TYPE } from "../../site/plan/elastic";
 import { connectionThrough, type IHost } from "../shared/host";
@@ -137,11 +137,11 @@ export class VirtualMachine implements IHost {
     private warnOfIgnoredChanges(): void {
         const { plan, project, cluster } = this.args;
         const { host, failureDomain, dataVolume } = plan;
-        const compare = (part: string, key: string, declared: string | undefined, title: string, fix: string): void => {
+        const compare = (part: string, key: "availabilityZone" | "volumeType", declared: string | undefined, title: string, fix: string): void => {
             if (this.mayMove(part)) return;
-            const { inputs, outputs } = project.findRecorded(`${host}-${part}`) ?? {};
-            const deployed = asString(outputs?.[key]);
-            if (declared !== undefined && deployed !== "" && declared !== deployed && declared !== inputs?.[key])
+            const recorded = PLACED_PARTS.read(project.findRecorded(`${host}-${part}`));
+            const deployed = recorded?.outputs[key];
+            if (declared !== undefined && deployed && declared !== deployed && declared !== recorded?.[key])
                 void pulumi.log.warn(
                     `${host}: ${title} stays ${deployed}, although ${declared} is declared\n  fix: ${fix}`,
                 );

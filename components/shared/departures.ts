@@ -4,6 +4,7 @@ import { isRunFor, readRunContext } from "../../common/runContext";
 import type { CloseAgentsResult } from "../../provider/functions/closeAgents";
 import type { HostConfigArgs, MastersArgs } from "../../provider/sdk";
 import { type Departures, findLeaving, planDepartures } from "../../site/deployed/departures";
+import type { PlacedService } from "../../site/deployed/resources";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
 import { waitForRegistration } from "./outputs";
 import { findScope } from "./scope";
@@ -20,7 +21,7 @@ export function findLeavingMembers(members: readonly HostSpec[], parent: pulumi.
     if (first === undefined || !removesUndeclared()) return undefined;
     const leaving = findLeaving(first.service.kind, members, readRecorded(findScope(parent)));
     if (leaving.length === 0) return undefined;
-    return leaving.map(({ host, connection, service, units }) => ({
+    return leaving.map(({ host, connection, service, units = {} }) => ({
         host,
         connection,
         service,
@@ -32,7 +33,7 @@ export function findLeavingMembers(members: readonly HostSpec[], parent: pulumi.
 export function findLeavingAgents(
     plan: SitePlan,
     owner: pulumi.Resource | undefined,
-): { readonly leaving: readonly HostSpec[]; readonly departures: Departures | undefined } {
+): { readonly leaving: readonly PlacedService[]; readonly departures: Departures | undefined } {
     const recorded = readRecorded(findScope(owner));
     const planned = plan.pools.flatMap(({ agents }) => agents);
     const leaving = removesUndeclared() ? findLeaving("mesosAgent", planned, recorded) : [];
@@ -49,7 +50,7 @@ interface ClosingSite {
 
 /** Resolves when the agents take no new tasks. That follows the change of the masters, which may be a repair. */
 export async function closeAgents(
-    leaving: readonly HostSpec[],
+    leaving: readonly PlacedService[],
     site: ClosingSite,
     owner: pulumi.Resource | undefined,
 ): Promise<void> {

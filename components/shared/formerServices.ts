@@ -3,7 +3,6 @@ import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { adviseForgetting, confirms } from "../../common/consent";
 import { groupBy } from "../../common/groupBy";
-import { asObject } from "../../common/json";
 import { isRunFor, readRunContext } from "../../common/runContext";
 import { formatNames } from "../../common/wording";
 import { encodeFact } from "../../provider/facts";
@@ -36,7 +35,7 @@ export async function settleFormerServices(
 ): Promise<readonly FormerService[] | undefined> {
     const nowMs = Date.now();
     // A service that has never reached its host has left nothing there.
-    const existing = recorded.filter(({ outputs }) => findPending(asObject(outputs))?.isNew !== true);
+    const existing = recorded.filter(({ outputs }) => findPending(outputs)?.isNew !== true);
     const found = findFormerServices(plan, existing, nowMs);
     const isKept = ({ host }: FormerService): boolean => !confirms(plan, "forget", host);
     const abandoned = found.pending.filter((one) => one.isAbandoned === true && nowMs - one.sinceMs < ABANDONED_MS);

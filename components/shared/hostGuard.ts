@@ -5,18 +5,19 @@ import { groupBy } from "../../common/groupBy";
 import { isRunFor, readRunContext } from "../../common/runContext";
 import type { CheckedHost, CheckHostsResult } from "../../provider/functions/checkHosts";
 import { findPending } from "../../provider/pending";
-import { listRecordedServices } from "../../site/change/hostRename";
 import { isExampleAddress } from "../../site/checks/placeholders";
-import type { HostSpec } from "../../site/plan/hostSpec";
+import { type DeployedService, listRecordedServices, type PlacedService } from "../../site/deployed/resources";
 import { listServices } from "../../site/plan/services";
 import type { GuardedRun, PlannedRun, RunCheck } from "./guard";
 import { hasEngine } from "./ownState";
 import { connectBeforeRun } from "./packageGuard";
 
+type Service = PlacedService & Pick<DeployedService, "machine">;
+
 const describeAddresses = (connection: Connection): string =>
     `${connection.address} ${sshAddressOf(connection)} ${connection.port ?? 22}`;
 
-const groupByHost = (services: readonly HostSpec[]) => groupBy(services, ({ host }) => host);
+const groupByHost = (services: readonly Service[]) => groupBy(services, ({ host }) => host);
 
 /** The cloud tells virtual machines apart, so they are neither `new` nor `leaving`. */
 function listCheckedHosts(run: PlannedRun, failed: readonly string[]): CheckedHost[] {
@@ -27,8 +28,8 @@ function listCheckedHosts(run: PlannedRun, failed: readonly string[]): CheckedHo
     const machines = new Set(plan.instances.map(({ host }) => host));
     const prepared = new Set(setup.map(({ host }) => host));
     const findConnection = connectBeforeRun(run, failed);
-    const findRole = (spec: HostSpec): CheckedHost["role"] | undefined => {
-        if (!planned.has(spec.host)) return "machine" in spec ? undefined : "leaving";
+    const findRole = (spec: Service): CheckedHost["role"] | undefined => {
+        if (!planned.has(spec.host)) return spec.machine === undefined ? "leaving" : undefined;
         const known = deployed.get(spec.host)?.map(({ connection }) => describeAddresses(connection)) ?? [];
         return machines.has(spec.host) || known.includes(describeAddresses(spec.connection)) ? "staying" : "new";
     };

@@ -3,13 +3,12 @@ import * as pulumi from "@pulumi/pulumi";
 import { readRunContext } from "../../common/runContext";
 import { encodeFact } from "../../provider/facts";
 import type { CheckLostWorkResult } from "../../provider/functions/checkLostWork";
-import { listRecordedServices } from "../../site/change/hostRename";
-import type { HostSpec } from "../../site/plan/hostSpec";
+import { listRecordedServices, type PlacedService } from "../../site/deployed/resources";
 import { listServices } from "../../site/plan/services";
 import { serviceKinds } from "../../site/serviceKinds";
 import type { GuardedRun, RunCheck } from "./guard";
 
-const hasWork = ({ service }: HostSpec): boolean => serviceKinds()[service.kind].work !== undefined;
+const hasWork = ({ service }: PlacedService): boolean => serviceKinds()[service.kind].work !== undefined;
 
 export function warnAboutLostWork({ plan, recorded, owner }: GuardedRun): RunCheck | undefined {
     if (!pulumi.runtime.isDryRun() || readRunContext().resize) return undefined;

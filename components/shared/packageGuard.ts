@@ -4,7 +4,6 @@ import type { RecordedResource } from "../../clients/pulumiState";
 import type { Connection } from "../../clients/ssh/connection";
 import { groupBy } from "../../common/groupBy";
 import { formatIssue } from "../../common/issue";
-import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { isRunFor, readRunContext } from "../../common/runContext";
 import type { CheckPackagesResult, Upload } from "../../provider/functions/checkPackages";
 import { isRemote, listDownloads } from "../../provider/host/downloads";
@@ -13,6 +12,7 @@ import { type HostSpec, secretsIn } from "../../site";
 import { findReplacedMachines } from "../../site/change/volumes/machines";
 import { isExampleAddress } from "../../site/checks/placeholders";
 import { DeployedPackages } from "../../site/deployed/packages";
+import { type DeployedService, SERVICES } from "../../site/deployed/resources";
 import { listServices } from "../../site/plan/services";
 import { workloads } from "../../site/workloads/workload";
 import type { GuardedRun, PlannedRun, RunCheck } from "./guard";
@@ -33,25 +33,19 @@ function completeConnection(
     return { ...own, jump: { ...completeConnection(jump.host, jump, known.jump, machines), host: jump.host } };
 }
 
-const listInstalledArtifacts = (deployed: readonly RecordedResource[]): JsonObject[] =>
-    deployed
-        .filter(({ initErrors = [] }) => initErrors.length === 0)
-        .flatMap(({ inputs = {} }) => objectsIn(inputs["artifacts"]));
+const listInstalledArtifacts = (deployed: readonly DeployedService[]) =>
+    deployed.flatMap(({ resource: { initErrors = [] }, artifacts = [] }) => (initErrors.length === 0 ? artifacts : []));
 
-function listNewArtifacts({ artifacts }: HostSpec, deployed: readonly RecordedResource[]): HostSpec["artifacts"] {
+function listNewArtifacts({ artifacts }: HostSpec, deployed: readonly DeployedService[]): HostSpec["artifacts"] {
     const installed = listInstalledArtifacts(deployed);
     return artifacts.filter(({ kind, prefix, sha256 }) =>
-        installed.every((old) => (kind === "python" ? old["prefix"] !== prefix : old["sha256"] !== sha256)),
+        installed.every((old) => (kind === "python" ? old.prefix !== prefix : old.sha256 !== sha256)),
     );
 }
 
-const groupRecords = (recorded: readonly RecordedResource[]): ReadonlyMap<string, readonly RecordedResource[]> =>
-    groupBy(
-        recorded.filter(({ type }) => type === "mesos:index:HostConfig"),
-        ({ inputs = {} }) => asString(inputs["host"]),
-    );
+const groupRecords = (recorded: readonly RecordedResource[]) => groupBy(SERVICES.list(recorded), ({ host }) => host);
 
-function lacksPackageFile(services: readonly HostSpec[], deployed: readonly RecordedResource[]): boolean {
+function lacksPackageFile(services: readonly HostSpec[], deployed: readonly DeployedService[]): boolean {
     const installed = listInstalledArtifacts(deployed).map(({ sha256 }) => sha256);
     return services.some(({ artifacts }) =>
         artifacts.some(({ kind, sha256 }) => kind === "package" && !installed.includes(sha256)),
@@ -71,9 +65,8 @@ export function connectBeforeRun(
     const deployed = groupRecords(recorded);
     return ({ host, connection }) => {
         if (!machines.has(host) && !machines.has(connection.jump?.host ?? "")) return connection;
-        const known = asObject(deployed.get(host)?.[0]?.inputs?.["connection"]);
-        if (typeof known["address"] !== "string" || replaced.has(host)) return undefined;
-        return completeConnection(host, connection, known as unknown as Connection, machines);
+        const known = deployed.get(host)?.[0].connection;
+        return known === undefined || replaced.has(host) ? undefined : completeConnection(host, connection, known, machines);
     };
 }
 

@@ -1,42 +1,43 @@
 /** Setup steps whose host does not answer. They succeed without running, so the program decides whether the run goes on. */
 import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
-import { findPendingReason, stepVariables } from "../../clients/setup/step";
-import { asObject, asString, type JsonObject } from "../../common/json";
+import { findPendingReason } from "../../clients/setup/step";
 import { encodeFact } from "../../provider/facts";
 import type { HostSetupPlan } from "../../site";
 import { groupBy } from "../../common/groupBy";
+import { COMMANDS, type DeployedCommand, type DeployedService, SERVICES } from "../../site/deployed/resources";
 import { countReruns } from "../../site/deployed/setupSteps";
+
+/** By URN, as provider/functions/listRefreshed.ts answers. */
+type Refreshed = Readonly<Record<string, Pick<DeployedService, "files" | "lostSteps"> | undefined>>;
 
 export class PendingSteps {
     /** By `HOST/STEP`. */
-    private readonly steps = new Map<string, RecordedResource>();
+    private readonly steps = new Map<string, DeployedCommand>();
     /** By host. These hosts have been reached before. */
-    private readonly services: ReadonlyMap<string, readonly RecordedResource[]>;
+    private readonly services: ReadonlyMap<string, readonly DeployedService[]>;
     /** Hosts that this run goes on without, by the tier of their agent. */
     private readonly unreachable = new Map<string, Set<string>>();
-    private refreshed: Promise<JsonObject> | undefined;
+    private refreshed: Promise<Refreshed> | undefined;
 
     public constructor(recorded: readonly RecordedResource[]) {
-        const services = recorded.filter(({ type }) => type === "mesos:index:HostConfig");
-        this.services = groupBy(services, ({ inputs }) => asString(inputs?.["host"]));
-        for (const resource of recorded) {
-            const { environment } = resource.inputs ?? {};
-            const { [stepVariables.host]: stepHost, [stepVariables.step]: step } = asObject(environment);
-            if (step !== undefined) this.steps.set(`${asString(stepHost)}/${asString(step)}`, resource);
+        this.services = groupBy(SERVICES.list(recorded), ({ host }) => host);
+        for (const command of COMMANDS.list(recorded)) {
+            const { host, step } = command.environment ?? {};
+            if (host !== undefined && step !== undefined) this.steps.set(`${host}/${step}`, command);
         }
     }
 
     /** The recorded number, or the next one for a step that is pending. */
     public findAttempt(host: string, step: string): string | undefined {
-        const { inputs, outputs } = this.steps.get(`${host}/${step}`) ?? {};
-        const attempt = asString(asObject(inputs?.["environment"])[stepVariables.attempt]) || undefined;
-        return findPendingReason(outputs?.["stderr"]) === undefined ? attempt : String(Number(attempt ?? 0) + 1);
+        const { environment, outputs } = this.steps.get(`${host}/${step}`) ?? {};
+        const attempt = environment?.attempt || undefined;
+        return findPendingReason(outputs?.stderr) === undefined ? attempt : String(Number(attempt ?? 0) + 1);
     }
 
-    private async readRefreshed(parent: pulumi.Resource): Promise<JsonObject> {
-        const answer = (await pulumi.runtime.invoke("mesos:index:listRefreshed", {}, { parent })) as unknown;
-        return asObject(JSON.parse(asString(asObject(answer)["inputs"]) || "{}"));
+    private async readRefreshed(parent: pulumi.Resource): Promise<Refreshed> {
+        const answer: unknown = await pulumi.runtime.invoke("mesos:index:listRefreshed", {}, { parent });
+        return JSON.parse((answer as { readonly inputs?: string } | undefined)?.inputs ?? "{}") as Refreshed;
     }
 
     /** The recorded number, or the next one for a step that its host has lost. @param parent selects the plugin */
@@ -45,11 +46,10 @@ export class PendingSteps {
         if (recorded === undefined) return 0;
         const refreshed = await (this.refreshed ??= this.readRefreshed(parent));
         const services = (this.services.get(host) ?? []).map((service) => ({
-            ...service,
-            inputs: asObject(refreshed[service.urn] ?? service.inputs),
+            ...(refreshed[service.resource.urn] ?? service),
+            outputs: service.outputs,
         }));
-        const count = asObject(recorded.inputs?.["environment"])[stepVariables.rerun];
-        return countReruns(services, step, Number(count ?? 0));
+        return countReruns(services, step, recorded.environment?.rerun ?? 0);
     }
 
     /** @returns why the run cannot go on without the host */

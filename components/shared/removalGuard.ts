@@ -4,21 +4,20 @@ import { adviseForgetting, confirms } from "../../common/consent";
 import { readRunContext } from "../../common/runContext";
 import type { CheckRemovalsArgs, CheckRemovalsResult } from "../../provider/functions/checkRemovals";
 import { findPending } from "../../provider/pending";
-import { listRecordedServices } from "../../site/change/hostRename";
-import type { HostSpec } from "../../site/plan/hostSpec";
+import { listRecordedServices, type PlacedService } from "../../site/deployed/resources";
 import { listServices } from "../../site/plan/services";
 import type { GuardedRun, RunCheck } from "./guard";
 
 const WITNESSES = 3;
 
-const listHosts = (services: readonly HostSpec[]): CheckRemovalsArgs["leaving"] => [
+const listHosts = (services: readonly PlacedService[]): CheckRemovalsArgs["leaving"] => [
     ...new Map(services.map(({ host, connection }) => [host, { host, connection }])).values(),
 ];
 
 export function guardRemovals({ plan, recorded, owner }: GuardedRun): RunCheck | undefined {
     if (!pulumi.runtime.isDryRun() || readRunContext().resize) return undefined;
     const planned = listServices(plan);
-    const keyOf = ({ host, service }: HostSpec): string => `${service.kind} ${host}`;
+    const keyOf = ({ host, service }: PlacedService): string => `${service.kind} ${host}`;
     const declared = new Set(planned.map(keyOf));
     // Other servers of a tier carry on for one that is lost. Agents do not.
     const succeeded = new Set(

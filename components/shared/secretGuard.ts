@@ -1,13 +1,12 @@
 /** Refuses a run on a site that another stack has deployed, or whose state was lost, before it changes any host. */
 import * as pulumi from "@pulumi/pulumi";
 import { confirms } from "../../common/consent";
-import { asString } from "../../common/json";
 import { isRunFor } from "../../common/runContext";
 import type { CheckSecretsResult } from "../../provider/functions/checkSecrets";
 import { fillSecrets, type HostSpec } from "../../site";
-import { listRecordedServices } from "../../site/change/hostRename";
 import { isExampleAddress } from "../../site/checks/placeholders";
 import { localName } from "../../site/deployed/place";
+import { CERTIFICATES, GENERATED_SECRETS, listRecordedServices } from "../../site/deployed/resources";
 import { privateKeySecret } from "../../site/plan/certificates";
 import { hasPlaceholder } from "../../site/unknownValues";
 import { readAdoptedCertificates } from "./certificates";
@@ -15,8 +14,6 @@ import type { GuardedRun, PlannedRun, RunCheck } from "./guard";
 import { exportOwnState, hasEngine, readOwnResources } from "./ownState";
 import { findScope, selectResources } from "./scope";
 
-const SECRET_TYPE = "mesos:index:GeneratedSecret";
-const CERTIFICATE_TYPE = "mesos:index:Certificate";
 /** Has the form of a generated secret, and is on no host. */
 const NEW_SECRET = "aSecretThatThisRunWouldGenerate0";
 
@@ -40,16 +37,15 @@ function listNewServers({ plan, recorded }: PlannedRun): HostSpec[] {
  * @returns the values by name; undefined if the state cannot be decrypted
  */
 function readGenerated({ recorded, owner }: GuardedRun): Map<string, string> | undefined {
-    const hasSecrets = recorded.some(({ type }) => type === SECRET_TYPE || type === CERTIFICATE_TYPE);
+    const hasSecrets = GENERATED_SECRETS.list(recorded).length + CERTIFICATES.list(recorded).length > 0;
     const state = hasSecrets ? exportOwnState("--show-secrets") : [];
     if (state instanceof Error) return undefined;
     const scope = findScope(owner);
     const values = new Map<string, string>();
-    for (const resource of selectResources(scope, state)) {
-        const { type, outputs = {} } = resource;
-        if (type === SECRET_TYPE) values.set(localName(resource), asString(outputs["value"]));
-        if (type === CERTIFICATE_TYPE) values.set(privateKeySecret(localName(resource)), asString(outputs["key"]));
-    }
+    const own = selectResources(scope, state);
+    for (const { resource, outputs } of GENERATED_SECRETS.list(own)) values.set(localName(resource), outputs.value ?? "");
+    for (const { resource, outputs } of CERTIFICATES.list(own))
+        values.set(privateKeySecret(localName(resource)), outputs.key ?? "");
     for (const [server, adopted] of Object.entries(readAdoptedCertificates(scope?.name)))
         values.set(privateKeySecret(server), adopted.key);
     return values;

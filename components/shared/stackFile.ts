@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import * as pulumi from "@pulumi/pulumi";
 import { findProjectFolder, isRelativePath, isSshFile, resolveLocalPath } from "../../clients/localPath";
-import { asObject, isObject } from "../../common/json";
+import { isObject } from "../../common/json";
 import { formatCommand } from "../../common/commandText";
 import { type Issue, makeIssue, summarizeIssue } from "../../common/issue";
 import { readRunContext } from "../../common/runContext";
@@ -22,6 +22,7 @@ import { describeJobDeletions } from "../../site/deployed/deletedJobs";
 import type { Place } from "../../site/deployed/place";
 import type { StackState } from "../../site/deployed/state";
 import { formatPath } from "../../site/fieldPath";
+import { peekField } from "../../site/peekField";
 import { mergeSiteFiles } from "../../site/siteSources";
 import { expandHome } from "../../site/load";
 import { fitMesosLaunchers } from "../../site/plan/launchers";
@@ -106,7 +107,7 @@ function anchorFiles(config: unknown, root: string): unknown {
 function keepDeployed(config: unknown, state: StackState): unknown {
     if (state.keepsDeployed !== true) return config;
     const { kept } = readRunContext();
-    const merged = kept?.cluster === asObject(config)["cluster"] ? withKeptValues(config, kept?.values ?? []) : config;
+    const merged = kept?.cluster === peekField(config, "cluster") ? withKeptValues(config, kept?.values ?? []) : config;
     return withKeptValues(merged, listKeptValues(merged, state.resources() ?? []));
 }
 

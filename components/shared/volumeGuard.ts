@@ -7,7 +7,7 @@ import { isRunFor, readRunContext } from "../../common/runContext";
 import { encodeFact } from "../../provider/facts";
 import type { CheckVolumesArgs, CheckVolumesResult } from "../../provider/functions/checkVolumes";
 import { formatDataLoss, formatDataRefusal, nameData } from "../../provider/gate/machineData";
-import { findPending } from "../../provider/pending";
+import { asApplied } from "../../provider/pending";
 import { readVolumeAccess, type VolumeAccess } from "../../provider/volumes/access";
 import type { SitePlan } from "../../site";
 import { listMachineData, type MachineData } from "../../site/change/machineData";
@@ -129,12 +129,6 @@ async function checkVolumes(site: GuardedSite, failed: readonly string[]): Promi
     const fix = isProtected ? PROTECTED_FIX : adviseOnLosses(cluster, losses);
     const notes = problems.slice(0, MAX_PROBLEMS).map((problem) => `not checked: ${problem}`);
     throw new pulumi.RunError(formatRefusal(losses, ...notes, "nothing was changed", fix));
-}
-
-/** A host with a pending change still has its previous settings. */
-function asApplied(resource: RecordedResource): RecordedResource {
-    const applied = findPending(resource.outputs)?.applied;
-    return applied === undefined ? resource : { ...resource, inputs: applied };
 }
 
 export function guardVolumes({ site, plan, owner }: GuardedRun): RunCheck | undefined {

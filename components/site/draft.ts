@@ -5,9 +5,10 @@
  * So the site is planned as a whole, when the program has declared its components and their Outputs are resolved.
  */
 import * as pulumi from "@pulumi/pulumi";
-import { asObject, omitUndefined } from "../../common/json";
+import { omitUndefined } from "../../common/json";
 import { formatPath } from "../../site/fieldPath";
 import { agentPrincipal, operatorPrincipal, principalSecret } from "../../site/plan/principals";
+import type { SiteDeclaration } from "../../site/schema";
 import { createAgents } from "../mesos/agents";
 import { createMasters } from "../mesos/masters";
 import { createMonitors } from "../monitoring/monitors";
@@ -76,7 +77,8 @@ export class SiteDraft {
 
     /** The frameworks and readers, as declared. */
     public get principals(): object {
-        return { ...asObject(this.fields["frameworks"]), ...asObject(this.fields["readers"]) };
+        const { frameworks, readers } = this.fields as Pick<SiteDeclaration, "frameworks" | "readers">;
+        return { ...frameworks, ...readers };
     }
 
     /** Resolves when a component may be registered: when all checks of the site have passed, or when ports need it as an ancestor. */

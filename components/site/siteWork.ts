@@ -10,9 +10,10 @@ import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import { isResident } from "../../definitions/marathon/defaults";
 import { absoluteId } from "../../definitions/marathon/paths";
-import { asObject, asString, type Json, omitUndefined, UNKNOWN } from "../../common/json";
+import { formatValue, isObject, type Json, type JsonObject, omitUndefined, UNKNOWN } from "../../common/json";
 import { MetronomeJob } from "../../provider/sdk";
 import type { WorkPlan } from "../../site";
+import { peekField } from "../../site/peekField";
 import type { FromProgram, ProgramWork } from "../../site/programWork";
 import { type ItemInputs, itemOptions } from "../marathon/marathonWork";
 import { listQuotaPools } from "../mesos/operatorSettings";
@@ -86,10 +87,16 @@ function applyChange(written: unknown, [key, ...rest]: readonly string[], change
         );
     if (!isPlainObject(written) || (rest.length > 0 && written[key] === undefined)) return written;
     const inner = change.then(({ declared, planned }) => ({
-        declared: asObject(declared)[key],
-        planned: asObject(planned)[key],
+        declared: isObject(declared) ? declared[key] : undefined,
+        planned: isObject(planned) ? planned[key] : undefined,
     }));
     return { ...written, [key]: applyChange(written[key], rest, inner) };
+}
+
+/** Empty while the whole definition is still an output. */
+function readDefinition(inputs: DeclaredInputs): JsonObject {
+    const { definition } = inputs.read();
+    return isObject(definition) ? definition : {};
 }
 
 const isItem = (type: string): boolean => type === "MarathonApp" || type === "MarathonPod";
@@ -126,7 +133,7 @@ export class SiteWork implements ProgramResources {
     /** The work as far as it is known now. */
     public read(): ProgramWork {
         const read = ({ type, name, inputs, job }: Entry): ProgramWork[number] => {
-            const jobId = job && (asObject(job.inputs.read()["definition"])["id"] ?? UNKNOWN);
+            const jobId = job && (readDefinition(job.inputs)["id"] ?? UNKNOWN);
             return { type, name, inputs: { ...inputs.read(), ...omitUndefined({ jobId }) }, secrets: inputs.secrets };
         };
         return this.entries.map(read);
@@ -186,12 +193,10 @@ export class SiteWork implements ProgramResources {
     }
 
     private chooseOptions(inputs: DeclaredInputs): pulumi.CustomResourceOptions {
-        const written = asObject(inputs.read()["definition"]);
-        const id = absoluteId(asString(written["id"]));
-        const { cluster, confirm, marathon } = asObject(this.readDeclaration());
-        const { handOver } = asObject(marathon);
-        const isHandedOver = (Array.isArray(handOver) && handOver.includes(id)) || undefined;
-        const consents = { cluster: asString(cluster), confirm: asString(confirm) };
+        const [written, declaration] = [readDefinition(inputs), this.readDeclaration()];
+        const id = absoluteId(formatValue(written["id"]));
+        const isHandedOver = peekField(declaration, "marathon")?.handOver?.includes(id) || undefined;
+        const consents = { cluster: peekField(declaration, "cluster") ?? "", confirm: peekField(declaration, "confirm") };
         return itemOptions({ id, definition: written, isHandedOver }, consents);
     }
 

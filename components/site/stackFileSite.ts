@@ -1,7 +1,8 @@
 /** A program that ignores the site of its stack file would deploy its own sites in that stack, as their second owner. */
 import * as pulumi from "@pulumi/pulumi";
 import { stableText } from "../../definitions/compare";
-import { asObject, asString, type Json } from "../../common/json";
+import { isObject, type Json } from "../../common/json";
+import { peekField } from "../../site/peekField";
 import { oncePerRun } from "../shared/ownState";
 import { readStackSource } from "../shared/stackConfig";
 
@@ -10,10 +11,8 @@ const SITE_KEY = "pulumi-mesos:site";
 const stackFileSite = oncePerRun(() => ({ isUsed: false }));
 
 /** The cluster's name is not enough: a team's stack may be called like the site's cluster. */
-function identify(declaration: unknown): string {
-    const { cluster, masters } = asObject(declaration);
-    return stableText([cluster, masters] as Json);
-}
+const identify = (declaration: unknown): string =>
+    isObject(declaration) ? stableText([declaration["cluster"], declaration["masters"]] as Json) : "";
 
 /** The program declares the site of the stack file, whether before or after its own. */
 export function useStackFileSite(): void {
@@ -21,10 +20,10 @@ export function useStackFileSite(): void {
 }
 
 /** As `init --apps-of` writes it. */
-function isTeamSite(declaration: unknown): boolean {
-    const { pools, masters, marathon } = asObject(declaration);
-    return pools === undefined && [masters, marathon].every((section) => "existing" in asObject(section));
-}
+const isTeamSite = (declaration: unknown): boolean =>
+    isObject(declaration) &&
+    declaration["pools"] === undefined &&
+    (["masters", "marathon"] as const).every((section) => peekField(declaration, section)?.existing !== undefined);
 
 /**
  * @param declaration of a site that the program creates; undefined for that of the stack file
@@ -44,7 +43,7 @@ export function requireStackFileSite(declaration: unknown): void {
     const line = source?.stack.lineOf("cluster");
     const file = source?.file ?? `Pulumi.${pulumi.getStack()}.yaml`;
     const place = line === undefined ? file : `${file}:${line}`;
-    const [declared, own] = [inFile, declaration].map((site) => asString(asObject(site)["cluster"]));
+    const [declared, own] = [inFile, declaration].map((site) => peekField(site, "cluster") ?? "");
     const conflict = usage.isUsed ? "for a team's apps, but the program" : "but the program ignores it and";
     const both = isTeam ? "" : "; to deploy both sites, also call new MesosSite()";
     throw new pulumi.RunError(

@@ -2,7 +2,7 @@
 import { formatCall, RUN_FIRST_LINE } from "../../clients/ssh/python";
 import { UserError } from "../../common/errors";
 import ask from "../../programs/backup/mesos_ask.py";
-import { listRecordedServices } from "../../site/change/hostRename";
+import { listRecordedServices } from "../../site/deployed/resources";
 import { timerPaths } from "../../site/services/backup/paths";
 import type { StackState } from "../../stack/pulumiStack";
 import { runPython } from "../rescue/hosts";

@@ -1,7 +1,8 @@
 /** What changed security groups open to whom, and whose keys hosts gain and lose. */
 import { groupBy } from "../../common/groupBy";
-import { asObject, asString, UNKNOWN } from "../../common/json";
+import { formatValue, UNKNOWN } from "../../common/json";
 import { compareNames, sortNames } from "../../common/wording";
+import { TEAM_KEYS } from "../../site/deployed/resources";
 import type { ResourceState } from "../../stack/preview/events";
 import type { Step } from "../../stack/preview/steps";
 
@@ -62,7 +63,7 @@ function describeRules(rules: readonly Rule[], change: AccessChange["change"]): 
 /** The rules of an address group stay the same when it gains or loses entries. */
 function listEntries(steps: readonly Step[], side: "before" | "after"): Rule[] {
     const read = (state: ResourceState | undefined): string[] =>
-        [state?.inputs?.["addresses"] ?? []].flat().map(asString);
+        [state?.inputs?.["addresses"] ?? []].flat().map(formatValue);
     return steps
         .filter(({ type }) => type === "openstack:networking/addressGroupV2:AddressGroupV2")
         .flatMap((step) => {
@@ -82,11 +83,10 @@ const isKeyStep = ({ type }: Pick<Step, "type">): boolean => type === "mesos:ind
 /** The keys that hosts have only on one side of the change. */
 function listKeys(steps: readonly Step[], side: "before" | "after"): Rule[] {
     return steps.filter(isKeyStep).flatMap((step) => {
-        const own = step[side]?.inputs ?? {};
-        const other = (side === "after" ? step.before : step.after)?.inputs ?? {};
-        const keys = Object.entries(asObject(own["keys"]));
-        const changed = keys.filter(([name, key]) => asObject(other["keys"])[name] !== key);
-        return Object.keys(asObject(own["hosts"])).flatMap((group) =>
+        const { keys = {}, hosts = {} } = TEAM_KEYS.read(step[side]) ?? {};
+        const other = TEAM_KEYS.read(side === "after" ? step.before : step.after)?.keys;
+        const changed = Object.entries(keys).filter(([name, key]) => other?.[name] !== key);
+        return Object.keys(hosts).flatMap((group) =>
             changed.map(([name]) => ({ group, service: "SSH", source: `the key of ${name}` })),
         );
     });

@@ -1,7 +1,6 @@
 /** The capacity of the agents before and after, and without one zone. */
 import { roundAmount } from "../../definitions/mesos/amounts";
 import { groupBy } from "../../common/groupBy";
-import { asNumber } from "../../common/json";
 import { compareNames } from "../../common/wording";
 import { Headroom, type Misfit } from "../../site/deployed/headroom";
 import { findGpuPolicy } from "../../site/plan/gpuPolicy";
@@ -77,8 +76,8 @@ export function capacityOf({ steps, outputs, site }: Preview, side: Side): Capac
         pool,
         zone,
         agents: 1,
-        cpus: asNumber(cpus),
-        memMiB: asNumber(memMiB),
+        cpus,
+        memMiB,
     }));
     const total = sumAmounts(agents);
     const zones = sumByKey(agents, "zone");

@@ -1,6 +1,6 @@
 /** Changes of virtual machines, volumes and other OpenStack resources. */
+import { secretText } from "../../clients/pulumiState";
 import { UNKNOWN } from "../../common/json";
-import { secretText } from "../../stack/preview/events";
 import type { Step } from "../../stack/preview/steps";
 
 export interface CloudChange {

@@ -1,8 +1,8 @@
 /** What has changed since a preview was reviewed: two previews of one stack, compared. */
+import { secretText } from "../../clients/pulumiState";
 import { UNKNOWN } from "../../common/json";
 import { abridgePackedFile } from "../../common/packedFile";
 import { sortNames } from "../../common/wording";
-import { secretText } from "../../stack/preview/events";
 import type { Preview, Step } from "../../stack/preview/steps";
 import { changedLines } from "./lineDiff";
 import { groupByLines, type LineGroup } from "./lineGroups";

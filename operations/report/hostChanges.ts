@@ -1,11 +1,11 @@
 /** What changes for a service on a host, from the inputs of its HostConfig before and after. */
+import { secretText } from "../../clients/pulumiState";
 import { UNKNOWN } from "../../common/json";
 import { parsePackedFile } from "../../common/packedFile";
 import { contentDigest, parseProgramMark } from "../../common/programMark";
 import { type HostConfigInputs, isControlOnly, planRestarts, withInstalledVersions } from "../../provider/host/config";
 import type { Role } from "../../provider/rollout/order";
 import { type AgentChange, classifyAgentUpdate } from "../../site/change/agentChange";
-import { secretText } from "../../stack/preview/events";
 import type { Step } from "../../stack/preview/steps";
 import { changedLines } from "./lineDiff";
 

@@ -1,7 +1,8 @@
 /** The report as data: what `--json` prints, and what the page shows. */
 import { groupBy } from "../../common/groupBy";
-import { asObject, asString, UNKNOWN } from "../../common/json";
+import { formatValue, UNKNOWN } from "../../common/json";
 import { compareNames, sortNames, summarizeNames } from "../../common/wording";
+import { peekField } from "../../site/peekField";
 import { describeRefreshErrors } from "../../stack/preview/refreshErrors";
 import {
     type Change,
@@ -181,7 +182,7 @@ function describeCommand({ change, before, after }: Step): string[] {
         delete: [old["delete"]],
     }[change];
     const runs = scripts
-        .map(asString)
+        .map(formatValue)
         .filter(Boolean)
         .flatMap((script) => `runs: ${script.replace(UNKNOWN, "(known after up)")}`.split("\n"));
     return [...runs, ...(before && after ? inputDifferences(before, after) : [])];
@@ -224,7 +225,7 @@ export function createReport(previewed: Preview, backups?: Backups): ChangeRepor
     ];
     const access = findAccessChanges(steps);
     // A program's site is not in the configuration.
-    const cluster = asObject(site)["cluster"] ?? steps.map(({ after }) => after?.inputs?.["cluster"]).find(Boolean);
+    const cluster = peekField(site, "cluster") ?? steps.map(({ after }) => after?.inputs?.["cluster"]).find(Boolean);
     const verdict = changed.length > 0 ? "changes" : "no change";
     const sortedHosts = [...hosts].sort(
         (a, b) => actionOrder.indexOf(a.action) - actionOrder.indexOf(b.action) || compareNames(a.host, b.host),

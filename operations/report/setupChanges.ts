@@ -1,9 +1,9 @@
 /** The site's own scripts: which run on hosts, and what is different in them. */
+import { secretText } from "../../clients/pulumiState";
 import { decidesRun, ownVariableName, stepVariables } from "../../clients/setup/step";
 import { groupBy } from "../../common/groupBy";
 import { UNKNOWN } from "../../common/json";
 import { formatCount, formatNames, sortNames } from "../../common/wording";
-import { secretText } from "../../stack/preview/events";
 import type { Step } from "../../stack/preview/steps";
 import { changedLines } from "./lineDiff";
 

@@ -3,7 +3,6 @@ import { isDeepStrictEqual } from "node:util";
 import type { App } from "../../definitions/marathon";
 import { canExceedCount, hasHealthCheck, upgradeLimitsOf } from "../../definitions/marathon/upgrade";
 import { isOwnerGroup } from "../../clients/marathon/owners";
-import { asObject } from "../../common/json";
 import { formatCount } from "../../common/wording";
 import { identifyWork } from "../../provider/resources/sameWork";
 import type { Step } from "../../stack/preview/steps";
@@ -80,7 +79,7 @@ function idOf(step: Step): string {
 
 function listKeys({ type }: Step, state: Step["before"]): string[] {
     if (titles[type] === undefined || !state?.id) return [];
-    return identifyWork(state.id, asObject(state.inputs)).map((key) => `${type} ${key}`);
+    return identifyWork(state.id, state.inputs ?? {}).map((key) => `${type} ${key}`);
 }
 
 /** The new resource is compared with the old one, not with nothing. */

@@ -2,22 +2,16 @@
 import type { RecordedResource } from "../../clients/pulumiState";
 import { groupBy } from "../../common/groupBy";
 import { type Issue, makeIssue } from "../../common/issue";
+import { listRecordedServices } from "../deployed/resources";
 import { formatPath } from "../fieldPath";
-import { type HostSpec, placeOf } from "../plan/hostSpec";
+import { placeOf } from "../plan/hostSpec";
 import { listServices } from "../plan/services";
 import type { SitePlan } from "../plan/types";
-
-export const listRecordedServices = (resources: readonly RecordedResource[]): HostSpec[] =>
-    resources
-        .filter(({ type, urn }) => type === "mesos:index:HostConfig" && /pulumi-mesos:\w+:\w+\$/.test(urn))
-        .map(({ inputs }) => inputs as unknown as HostSpec)
-        // An encrypted connection has no address.
-        .filter(({ connection }) => typeof connection.address === "string");
 
 /** A virtual machine with another name is another machine. */
 export function checkRenames(plan: SitePlan, resources: readonly RecordedResource[]): Issue[] {
     const recorded = groupBy(
-        listRecordedServices(resources).filter((spec) => !("machine" in spec)),
+        listRecordedServices(resources).filter(({ machine }) => machine === undefined),
         placeOf,
     );
     const issues = new Map<string, Issue>();

@@ -1,7 +1,7 @@
 /** The data of campaigns, the build store and notebooks that would end with a virtual machine. */
 import type { RecordedResource } from "../../clients/pulumiState";
-import { asObject, asString } from "../../common/json";
 import { readMachines } from "../deployed/machines";
+import { SERVICES, WORK_DATA } from "../deployed/resources";
 import { isBelow } from "../plan/makeHostSpec";
 import { findDeployedHost, type WorkDataPlan } from "../plan/workData";
 
@@ -20,12 +20,7 @@ export function listMachineData(
     resources: readonly RecordedResource[],
 ): MachineData[] {
     const machines = readMachines(resources.filter(({ retainOnDelete }) => retainOnDelete !== true));
-    const listInputs = (type: string) => resources.filter((one) => one.type === type).map(({ inputs = {} }) => inputs);
-    const recorded = listInputs("mesos:index:WorkData").map(({ name, path, instance }) => ({
-        name: asString(name),
-        path: asString(path),
-        instance: asString(instance),
-    }));
+    const recorded = WORK_DATA.list(resources);
     // A state up to 1.3 has only the service or app that uses the data.
     const unrecorded = declared
         .filter(({ name }) => !recorded.some((one) => one.name === name))
@@ -34,12 +29,9 @@ export function listMachineData(
             path: data.path,
             instance: machines.get(findDeployedHost(data, resources)?.host ?? "")?.id,
         }));
-    const services = listInputs("mesos:index:HostConfig");
+    const services = SERVICES.list(resources);
     return Array.from(machines).flatMap(([host, { id }]) => {
-        const mounts = services
-            .filter((service) => service["host"] === host)
-            .map(({ volume }) => asString(asObject(volume)["mount"]))
-            .filter((mount) => mount !== "");
+        const mounts = services.filter((service) => service.host === host).flatMap(({ volume }) => volume?.mount ?? []);
         return [...recorded, ...unrecorded]
             .filter(({ instance, path }) => instance === id && !mounts.some((mount) => isBelow(path, mount)))
             .map(({ name, path }) => ({ name, host, path, instance: id }));

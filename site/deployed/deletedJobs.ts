@@ -1,8 +1,8 @@
 /** Deletions that make other jobs miss a run. The plugin reports other changes, but it does not see deletions in a preview. */
 import { dependenciesOf, describeMissedRuns, findDependentJobs } from "../../definitions/metronome/dependents";
-import { asString } from "../../common/json";
 import type { JobItem } from "../plan/workItems";
 import { isFileWork, isProgramWork } from "./record";
+import { SCHEDULES } from "./resources";
 import { type ReadResources, recordedDefinition, recordedId } from "./state";
 
 /** @returns a warning; undefined if no job misses a run */
@@ -11,9 +11,8 @@ export function describeJobDeletions(jobs: readonly JobItem[], readResources: Re
     if (dependents === undefined || dependents.replaced.length === 0) return undefined;
     const declared = new Map(jobs.map((job) => [job.name, job]));
     const recorded = (readResources() ?? []).filter((one) => isFileWork(one) || isProgramWork(one));
-    const schedules = recorded
-        .filter(({ type }) => type === "mesos:index:MetronomeSchedule")
-        .map(({ inputs }) => asString(inputs?.["jobId"]))
+    const schedules = SCHEDULES.list(recorded)
+        .map(({ jobId }) => jobId)
         .filter((id) => declared.get(id)?.schedule === undefined);
     // Such a job is updated before it is deleted, or Metronome would go on starting it.
     const dependentJobs = recorded

@@ -1,8 +1,8 @@
 /** Services that the state has and the plan does not. The engine removes them last, so they run during all other changes. */
 import type { RecordedResource } from "../../clients/pulumiState";
-import { listRecordedServices } from "../change/hostRename";
 import type { HostSpec, SitePlan } from "../plan/types";
 import { SECRETS_TYPE } from "./record";
+import { listRecordedServices, type PlacedService, type ReachableService } from "./resources";
 
 /** An output of the site's secrets, because every site has that component. */
 export const DEPARTURES = "departures";
@@ -11,14 +11,14 @@ export const DEPARTURES = "departures";
 export type Departures = Readonly<Record<string, string>>;
 
 /** An agent under another host's name stays. */
-const identify = ({ host, service }: HostSpec): string => (service.kind === "mesosAgent" ? service.hostname : host);
+const identify = ({ host, service }: PlacedService): string => (service.kind === "mesosAgent" ? service.hostname : host);
 
 /** Leaves out those that cannot be reached. @param planned all services of this kind */
 export function findLeaving(
     kind: HostSpec["service"]["kind"],
     planned: readonly HostSpec[],
     resources: readonly RecordedResource[],
-): HostSpec[] {
+): ReachableService[] {
     const staying = new Set(planned.flatMap((spec) => [spec.host, identify(spec)]));
     return listRecordedServices(resources.filter(({ retainOnDelete }) => retainOnDelete !== true)).filter(
         (spec) =>
@@ -37,7 +37,7 @@ export function findLeaving(
  */
 export function planDepartures(
     { pools }: SitePlan,
-    leaving: readonly HostSpec[],
+    leaving: readonly PlacedService[],
     resources: readonly RecordedResource[],
     now: Date,
 ): Departures | undefined {

@@ -1,11 +1,11 @@
 /** Services that the site has given up while their hosts were out of reach. They start again if such a host returns. */
 import type { RecordedResource } from "../../clients/pulumiState";
-import { listRecordedServices } from "../change/hostRename";
 import type { HostSpec } from "../plan/hostSpec";
 import { listServices } from "../plan/services";
 import type { SitePlan } from "../plan/types";
 import { resourcePrefix } from "../serviceKinds";
 import { SECRETS_TYPE } from "./record";
+import { type DeployedService, listRecordedServices, type PlacedService } from "./resources";
 
 /** An output of the site's secrets, because every site has that component. */
 export const FORMER_SERVICES = "formerServices";
@@ -28,14 +28,14 @@ export interface FormerService extends Pick<HostSpec, "host" | "connection"> {
 export const identifyFormer = ({ name, connection }: Pick<FormerService, "name" | "connection">): string =>
     `${name} ${connection.address}`;
 
-export const toFormer = (spec: HostSpec, sinceMs: number): FormerService => ({
+export const toFormer = (spec: PlacedService & Pick<DeployedService, "units" | "files" | "machine">, sinceMs: number): FormerService => ({
     name: resourcePrefix(spec),
     host: spec.host,
     connection: spec.connection,
-    units: Object.keys(spec.units),
-    files: Object.entries(spec.files).flatMap(([path, { isShared }]) => (isShared === true ? [] : path)),
+    units: Object.keys(spec.units ?? {}),
+    files: Object.entries(spec.files ?? {}).flatMap(([path, { isShared }]) => (isShared === true ? [] : path)),
     sinceMs,
-    ...("machine" in spec && { isVirtual: true }),
+    ...(spec.machine !== undefined && { isVirtual: true }),
 });
 
 export const readFormerServices = (resources: readonly RecordedResource[]): readonly FormerService[] =>

@@ -1,19 +1,15 @@
 /** Whether a stack's apps fit on its agents, now and without one zone, by the inputs of its resources. The report and the policy pack ask here. */
+import * as z from "zod";
 import { type App, type Demand, demandOfApp, demandOfPod } from "../../definitions/marathon";
 import { isResident } from "../../definitions/marathon/defaults";
 import { roundAmount } from "../../definitions/mesos/amounts";
 import { type EmptyAgent, packTasks, type Tasks } from "../../definitions/placement/packing";
 import { type GpuPolicy, withGpuPolicy } from "../../definitions/placement/rule";
-import { asObject, asString, UNKNOWN } from "../../common/json";
+import { formatValue } from "../../common/json";
 import { parseRange } from "../../common/ranges";
 import { toCapacity } from "../plan/capacities";
 import type { AgentService } from "../plan/hostSpec";
-import type { ReservationPlan } from "../plan/reservations";
-
-export interface ResourceInputs {
-    readonly type: string;
-    readonly inputs: Readonly<Record<string, unknown>>;
-}
+import { type AnyResource, isHidden, RESERVATIONS, SERVICES, visible, WORK } from "./resources";
 
 export interface ZonedAgent extends EmptyAgent {
     /** "?" if it is unknown. */
@@ -32,27 +28,29 @@ export interface Misfit {
     readonly apps: readonly { readonly id: string; readonly count: number }[];
 }
 
-/** A secret, or a value that a preview does not know yet. */
-const isHidden = (value: unknown): boolean => value === UNKNOWN || value === "[secret]";
-
 const SPREADING = ["UNIQUE", "MAX_PER", "GROUP_BY"];
 
-function readAgents(resources: readonly ResourceInputs[], zones: ReadonlyMap<string, string>): ZonedAgent[] {
-    const reservations = resources
-        .filter(({ type }) => type === "mesos:index:MesosReservation")
-        .map(({ inputs: { hostname, role, resources, ports } }) => {
-            const ranges = Array.isArray(ports) ? ports.map((range) => parseRange(asString(range))) : [];
-            return { hostname, role, resources: asObject(resources), ports: ranges } as unknown as ReservationPlan;
-        });
-    return resources.flatMap(({ type, inputs }): ZonedAgent[] => {
-        const { kind, drained } = asObject(inputs["service"]);
-        if (type !== "mesos:index:HostConfig" || kind !== "mesosAgent" || drained === true) return [];
-        const service = inputs["service"] as AgentService;
-        const host = asString(inputs["host"]);
-        const zone = (asString(inputs["zone"]) || zones.get(host)) ?? service.domain?.zone ?? "?";
-        const resourcesOfAgent = { cpus: 0, memMiB: 0, diskMiB: 0, ports: [], ...asObject(service.resources) };
-        const known = { ...service, attributes: asObject(service.attributes), resources: resourcesOfAgent };
-        return [{ host, zone, capacity: toCapacity(known as AgentService, reservations) }];
+const amount = visible(z.number()).transform((value) => value ?? 0);
+
+/** A preview may not know what a new machine offers. */
+const offered = z.object({
+    attributes: visible(z.looseObject({})),
+    resources: visible(z.looseObject({ cpus: amount, memMiB: amount, diskMiB: amount })),
+});
+
+function readAgents(resources: readonly AnyResource[], zones: ReadonlyMap<string, string>): ZonedAgent[] {
+    const reservations = RESERVATIONS.list(resources).map(({ hostname, role, resources: amounts = {}, ports = [] }) => ({
+        hostname,
+        role,
+        resources: amounts,
+        ports: ports.map((range) => parseRange(range)),
+    }));
+    return SERVICES.list(resources).flatMap(({ host, zone, service }): ZonedAgent[] => {
+        if (service.kind !== "mesosAgent" || service.drained === true) return [];
+        const { attributes = {}, resources: amounts } = offered.parse(service);
+        const known = { ...service, attributes, resources: { cpus: 0, memMiB: 0, diskMiB: 0, ports: [], ...amounts } };
+        const capacity = toCapacity(known as AgentService, reservations);
+        return [{ host, zone: zone ?? zones.get(host) ?? service.domain?.zone ?? "?", capacity }];
     });
 }
 
@@ -67,17 +65,17 @@ export class Headroom {
      * @param zones of hosts whose inputs have none
      */
     public constructor(
-        resources: readonly ResourceInputs[],
+        resources: readonly AnyResource[],
         zones: ReadonlyMap<string, string> = new Map(),
         gpuPolicy: GpuPolicy = "unrestricted",
     ) {
         this.agents = readAgents(resources, zones);
         const hasAllNames = this.agents.every(
-            ({ capacity }) => asString(capacity.hostname) !== "" && !isHidden(capacity.hostname),
+            ({ capacity }) => Boolean(capacity.hostname) && !isHidden(capacity.hostname),
         );
-        this.apps = resources.flatMap(({ type, inputs }): DeclaredApp[] => {
-            if (!/^mesos:index:Marathon(App|Pod)$/.test(type)) return [];
-            const definition = asObject(inputs["definition"]) as App;
+        this.apps = WORK.list(resources).flatMap(({ resource: { type }, definition: given }): DeclaredApp[] => {
+            if (type.endsWith("Job")) return [];
+            const definition = given as App;
             const whole = type.endsWith("App") ? demandOfApp({ instances: 1, ...definition }) : demandOfPod(definition);
             const constraints = whole.constraints.filter(
                 ({ field, value }) => !isHidden(value) && (hasAllNames || !/^@?hostname$/.test(field)),
@@ -89,7 +87,7 @@ export class Headroom {
             const demand = withGpuPolicy({ ...whole, constraints }, gpuPolicy);
             return [
                 {
-                    name: asString(definition.id),
+                    name: formatValue(definition.id),
                     count: demand.instances,
                     demand,
                     isTied: isPinned || isResident(definition),

@@ -4,6 +4,7 @@ import { masterPaths } from "../plan/paths";
 import { listServices } from "../plan/services";
 import type { HostSpec, SitePlan } from "../plan/types";
 import { hasLeader } from "../serviceKinds";
+import { SERVICES } from "./resources";
 
 export type LeavingServer = Pick<HostSpec, "host" | "connection" | "offline">;
 
@@ -21,14 +22,14 @@ export function findLeavingServers(
 ): Map<string, LeavingServer[]> {
     const planned = listServices(plan);
     const leaving = new Map<string, LeavingServer[]>();
-    for (const { type, inputs } of resources) {
-        if (type !== "mesos:index:HostConfig" || inputs === undefined || "machine" in inputs) continue;
-        const { host, connection, offline, rollout, service } = inputs as unknown as HostSpec;
-        if (!hasLeader(service.kind)) continue;
+    for (const { host, connection, offline, rollout, service, machine } of SERVICES.list(resources)) {
+        if (machine !== undefined || !hasLeader(service.kind)) continue;
         const tier = planned.filter((spec) => spec.rollout.tier === rollout.tier);
         const secret = tier[0] && findStateSecret(tier[0]);
         if (secret === undefined || tier.some((spec) => spec.host === host)) continue;
-        leaving.set(secret, [...(leaving.get(secret) ?? []), { host, connection, offline }]);
+        // One whose address is a secret cannot be asked, so it counts as down.
+        const server: LeavingServer = connection ? { host, connection, offline } : { host, connection: { address: host }, offline: true };
+        leaving.set(secret, [...(leaving.get(secret) ?? []), server]);
     }
     return leaving;
 }

@@ -1,7 +1,7 @@
 /** The virtual machines in a site's state, compared with the plan. */
 import type { RecordedResource } from "../../clients/pulumiState";
-import { asNumber, asObject, asString, objectsIn } from "../../common/json";
 import type { InstancePlan, OpenStackPlan } from "../plan/types";
+import { CLOUD_PROJECTS, type DeployedInstance, IMAGE_LOOKUPS, INSTANCES, SERVICES } from "./resources";
 
 export interface RecordedMachine {
     /** Nova's id. */
@@ -22,25 +22,21 @@ export function readImageIds(
     resources: readonly RecordedResource[],
     { images }: Plan,
 ): Map<string, string | undefined> {
-    const lookups = resources.filter(
-        ({ type, outputs }) => type === "mesos:index:Lookup" && outputs?.["kind"] === "image",
-    );
+    const lookups = IMAGE_LOOKUPS.list(resources).filter(({ outputs }) => outputs.kind === "image");
     return new Map(
         images.map(({ name, id, generation }) => {
-            const { outputs } = lookups.find((lookup) => lookup.outputs?.["alias"] === name) ?? {};
-            return [name, outputs?.["generation"] === generation ? asString(outputs["found"]) : id];
+            const { outputs } = lookups.find((lookup) => lookup.outputs.alias === name) ?? {};
+            return [name, outputs?.generation === generation ? outputs.found : id];
         }),
     );
 }
 
 function compareMachine(
-    { id = "", provider, inputs = {}, outputs = {} }: RecordedResource,
+    { resource: { id = "", provider }, metadata = {}, blockDevices = [], outputs }: DeployedInstance,
     next: InstancePlan | undefined,
     imageId: string | undefined,
 ): RecordedMachine {
-    const { "pulumi-mesos-shape": shape = next?.shape, "pulumi-mesos-image": image = imageId } = asObject(
-        inputs["metadata"],
-    );
+    const { "pulumi-mesos-shape": shape = next?.shape, "pulumi-mesos-image": image = imageId } = metadata;
     function findChange(): string | undefined {
         if (next === undefined) return "it is no longer a virtual machine";
         if (next.fate === "kept") return undefined;
@@ -50,12 +46,11 @@ function compareMachine(
         if (shape !== next.shape) return "another flavor, zone or boot volume";
         return image === imageId ? undefined : ANOTHER_IMAGE;
     }
-    const [bootVolume] = objectsIn(inputs["blockDevices"]);
     return {
         id,
         // A refresh empties the name of a deleted flavor.
-        flavor: asString(outputs["flavorName"]) || (shape === next?.shape ? next?.flavor : undefined),
-        bootVolumeGiB: bootVolume && asNumber(bootVolume["volumeSize"]),
+        flavor: outputs.flavorName || (shape === next?.shape ? next?.flavor : undefined),
+        bootVolumeGiB: blockDevices[0]?.volumeSize,
         change: findChange(),
     };
 }
@@ -68,12 +63,13 @@ export function readMachines(
     const planned = new Map(plan.instances.map((instance) => [instance.host, instance]));
     const imageIds = readImageIds(resources, plan);
     const machines = new Map<string, RecordedMachine>();
-    for (const resource of resources) {
+    for (const instance of INSTANCES.list(resources)) {
+        const { resource } = instance;
         // In a program, the name of the site comes before that of the host.
         const host = /\$openstack:compute\/instance:Instance::(?:.*:)?(.+)-instance$/.exec(resource.urn)?.[1];
         if (host === undefined || resource.pendingReplacement === true) continue;
         const next = planned.get(host);
-        machines.set(host, compareMachine(resource, next, imageIds.get(next?.image ?? "")));
+        machines.set(host, compareMachine(instance, next, imageIds.get(next?.image ?? "")));
     }
     return machines;
 }
@@ -83,20 +79,16 @@ export function readProjectIdentity(
     resources: readonly RecordedResource[],
     project: string,
 ): { readonly id: string; readonly region: string } | undefined {
-    const { outputs } =
-        resources.find((one) => one.type === "mesos:index:CloudProject" && one.outputs?.["project"] === project) ?? {};
-    return outputs && { id: asString(outputs["projectId"]), region: asString(outputs["region"]) };
+    const { outputs } = CLOUD_PROJECTS.list(resources).find((one) => one.outputs.project === project) ?? {};
+    return outputs && { id: outputs.projectId ?? "", region: outputs.region ?? "" };
 }
 
 /** The hosts that have services, and whether an earlier run has left them out of service. */
 export function readHostConditions(resources: readonly RecordedResource[]): Map<string, "complete" | "unfinished"> {
     const hosts = new Map<string, "complete" | "unfinished">();
-    for (const { type, inputs = {}, initErrors = [], pendingReplacement } of resources) {
-        if (type !== "mesos:index:HostConfig") continue;
-        const host = asString(inputs["host"]);
-        const isCounted = ["zookeeper", "mesosMaster", "mesosAgent"].includes(
-            asString(asObject(inputs["service"])["kind"]),
-        );
+    for (const { host, service, resource } of SERVICES.list(resources)) {
+        const { initErrors = [], pendingReplacement } = resource;
+        const isCounted = ["zookeeper", "mesosMaster", "mesosAgent"].includes(service.kind);
         const isUnfinished = pendingReplacement === true || (isCounted && initErrors.length > 0);
         hosts.set(host, isUnfinished ? "unfinished" : (hosts.get(host) ?? "complete"));
     }

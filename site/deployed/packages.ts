@@ -1,7 +1,7 @@
 /** The packages that the last `up` or `refresh` found on the site's hosts. */
 import type { RecordedResource } from "../../clients/pulumiState";
-import { asObject, asString } from "../../common/json";
 import type { HostSpec, ManagedPackage } from "../plan/types";
+import { SERVICES } from "./resources";
 
 /** Their servers must agree on a version. The system's own packages follow its security updates. */
 const SITE_SOFTWARE: readonly string[] = ["mesos", "marathon", "metronome", "mesos-dns"];
@@ -19,18 +19,13 @@ export class DeployedPackages {
     /** @param systems those that hosts have reported in this run, by host */
     public constructor(resources: readonly RecordedResource[], systems: Readonly<Record<string, string>> = {}) {
         this.systems = new Map(Object.entries(systems));
-        for (const { type, inputs = {}, outputs = {} } of resources) {
-            if (type !== "mesos:index:HostConfig") continue;
-            const [host, system] = [asString(inputs["host"]), asString(outputs["system"])];
-            if (system !== "" && !this.systems.has(host)) this.systems.set(host, system);
-            const parts = [
-                `tier ${asString(asObject(inputs["rollout"])["tier"])}`,
-                `kind ${asString(asObject(inputs["service"])["kind"])}`,
-                WHOLE_SITE,
-            ];
-            for (const [name, version] of Object.entries(asObject(outputs["packages"]))) {
-                this.installed.set(`${host} ${name}`, asString(version));
-                for (const part of parts) this.count(`${part} ${name}`, asString(version));
+        for (const { host, rollout, service, outputs } of SERVICES.list(resources)) {
+            if (outputs.system && !this.systems.has(host)) this.systems.set(host, outputs.system);
+            const parts = [`tier ${rollout.tier}`, `kind ${service.kind}`, WHOLE_SITE];
+            for (const [name, version] of Object.entries(outputs.packages ?? {})) {
+                if (version === undefined) continue;
+                this.installed.set(`${host} ${name}`, version);
+                for (const part of parts) this.count(`${part} ${name}`, version);
             }
         }
     }

@@ -1,6 +1,6 @@
 /** Where a site lives in OpenStack, as far as its declaration leaves that open. */
 import type { RecordedResource } from "../../clients/pulumiState";
-import { asString } from "../../common/json";
+import { CLOUD_PROJECTS, PORTS } from "./resources";
 
 export interface Place {
     /** Those of the ports, by their names. A host's first port has the name of the host. */
@@ -31,18 +31,15 @@ export const findPortAddress = (allFixedIps: unknown): string | undefined =>
 export function readPlace(resources: readonly PlacedResource[]): Place {
     const addresses: Record<string, string | undefined> = {};
     const regions: Record<string, string | undefined> = {};
-    const securityGroups: string[] = [];
-    for (const resource of resources) {
-        const { type, provider = "", outputs = {} } = resource;
-        const region = asString(outputs["region"]);
-        if (type === "mesos:index:CloudProject" && region !== "") regions[asString(outputs["project"])] = region;
-        if (type === "openstack:networking/secGroup:SecGroup") securityGroups.push(localName(resource));
-        if (type !== PORT_TYPE) continue;
+    for (const { outputs } of CLOUD_PROJECTS.list(resources))
+        if (outputs.project !== undefined && outputs.region) regions[outputs.project] = outputs.region;
+    for (const { resource, outputs } of PORTS.list(resources)) {
         // A port that awaits its deletion comes after its successor.
-        addresses[localName(resource).replace(/-port$/, "")] ??= findPortAddress(outputs["allFixedIps"]);
+        addresses[localName(resource).replace(/-port$/, "")] ??= findPortAddress(outputs.allFixedIps);
         // In the states of released versions, only the OpenStack plugin has recorded the region.
-        const project = /:openstack:Project\$.*:openstack-([^:]+)::/.exec(provider)?.[1];
-        if (project !== undefined && "region" in outputs) regions[project] ??= region;
+        const project = /:openstack:Project\$.*:openstack-([^:]+)::/.exec(resource.provider ?? "")?.[1];
+        if (project !== undefined && outputs.region !== undefined) regions[project] ??= outputs.region;
     }
+    const securityGroups = resources.filter(({ type }) => type === "openstack:networking/secGroup:SecGroup").map(localName);
     return { addresses, regions, securityGroups };
 }

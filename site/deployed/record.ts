@@ -1,8 +1,10 @@
 /** The record that `up` leaves of each site, in whatever form it is declared, and the site's part of a state. */
+import * as z from "zod";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { nameOf } from "../../clients/pulumiUrn";
-import { asObject, asString, isObject } from "../../common/json";
+import { omitUndefined } from "../../common/json";
 import { operatorPrincipal, principalSecret } from "../plan/principals";
+import { visible } from "./resources";
 
 /** Name of the output of the component {@link SECRETS_TYPE}. */
 export const SITE_RECORD = "siteRecord";
@@ -68,27 +70,36 @@ export function selectSiteResources<T extends Pick<RecordedResource, "type" | "u
     );
 }
 
-/** @param name of the site. @returns none if there is no record, or it is still encrypted */
-function parseRecord(name: string | undefined, record: unknown): SiteRecord[] {
-    if (!isObject(record)) return [];
-    const { declaration, secrets, authorities } = record;
-    if (declaration !== undefined && typeof declaration !== "string") return [];
-    const known = Object.entries(asObject(secrets)).filter(
-        (entry): entry is [string, string] => typeof entry[1] === "string",
-    );
-    return [{ name, declaration, secrets: Object.fromEntries(known), authorities: asString(authorities) }];
+/** The secrets that are still encrypted are left out. */
+const recordSchema = z.object({
+    /** Only in the records of versions up to 1.4, and not in the first ones. */
+    name: z.string().optional(),
+    declaration: z.string().optional(),
+    secrets: visible(z.record(z.string(), visible(z.string()))),
+    authorities: visible(z.string()),
+});
+
+const stackOutputs = z.object({ operator: z.object({ secret: z.unknown().optional() }), authorities: z.unknown().optional() });
+
+/** @param name of the site, unless the record has one. @returns none if there is no record, or it is still encrypted */
+function parseRecord(name: string | undefined, value: unknown): SiteRecord[] {
+    const record = recordSchema.safeParse(value).data;
+    if (record === undefined) return [];
+    const { declaration, secrets = {}, authorities = "" } = record;
+    return [{ name: record.name || name, declaration, secrets: omitUndefined(secrets), authorities }];
 }
 
 /** Up to version 1.4, a program's site had its record in its outermost component, and that of a stack file only the stack's outputs. */
 function convertRecord({ urn, type, outputs = {} }: RecordedResource, names: readonly string[]): SiteRecord[] {
-    if (type === "pulumi:pulumi:Stack" && isObject(outputs["operator"])) {
-        const secrets = { [principalSecret(operatorPrincipal)]: outputs["operator"]["secret"] };
-        return parseRecord(undefined, { secrets, authorities: outputs["authorities"] });
+    const ofStack = type === "pulumi:pulumi:Stack" ? stackOutputs.safeParse(outputs).data : undefined;
+    if (ofStack !== undefined) {
+        const secrets = { [principalSecret(operatorPrincipal)]: ofStack.operator.secret };
+        return parseRecord(undefined, { secrets, authorities: ofStack.authorities });
     }
     if (!type.startsWith("pulumi-mesos:") || type === SECRETS_TYPE) return [];
-    const record = outputs[SITE_RECORD];
     // The first records had no name: it was that of the component.
-    return parseRecord(asString(asObject(record)["name"]) || names.find((name) => name === nameOf(urn)), record);
+    const ownName = names.find((name) => name === nameOf(urn));
+    return parseRecord(ownName, outputs[SITE_RECORD]);
 }
 
 /** One for each site. @param resources of the whole stack, with their secrets */

@@ -1,10 +1,10 @@
 /** Gives the repository of the site's `distribution` to hosts that install Marathon, Metronome or Mesos-DNS, but run no master. */
-import { asObject } from "../../common/json";
 import { distributionOf, mesosInstall } from "../plan/distribution";
 import type { Host } from "../plan/hosts";
 import type { HostSpec, SitePlan } from "../plan/types";
 import type { SiteConfig } from "../schema";
 import type { Choices } from "./choices";
+import { SERVICES } from "./resources";
 import type { ReadResources } from "./state";
 
 /** In the record of choices: version 1.2 or older has installed one of them on this host without the repository. */
@@ -17,11 +17,9 @@ function isDeployedWithout(
     paths: readonly string[],
     readResources: ReadResources,
 ): boolean {
-    return (readResources() ?? []).some(
-        ({ inputs = {}, outputs = {} }) =>
-            inputs["host"] === host &&
-            name in asObject(outputs["packages"]) &&
-            !paths.some((path) => path in asObject(inputs["files"])),
+    return SERVICES.list(readResources() ?? []).some(
+        ({ files = {}, outputs: { packages = {} }, ...deployed }) =>
+            deployed.host === host && name in packages && !paths.some((path) => path in files),
     );
 }
 

@@ -15,7 +15,7 @@ import type { Resources } from "../../definitions/marathon/demand";
 import { RESOURCE_KEYS } from "../../definitions/placement/amounts";
 import { withGpuPolicy } from "../../definitions/placement/rule";
 import { isEncrypted, type RecordedResource } from "../../clients/pulumiState";
-import { asObject, isObject, type Json } from "../../common/json";
+import { isObject, type Json } from "../../common/json";
 import { agentCapacities } from "../plan/capacities";
 import { findAbsentHosts, listElasticPools, listPoolHosts } from "../plan/elastic";
 import { type EmptyAgent, packTasks, type Tasks } from "../../definitions/placement/packing";
@@ -40,7 +40,7 @@ function fillEncrypted(recorded: Json, declared: Json | undefined): Json {
         return recorded.map((item, index) => fillEncrypted(item, Array.isArray(declared) ? declared[index] : null));
     if (!isObject(recorded)) return recorded;
     return Object.fromEntries(
-        Object.entries(recorded).map(([key, value]) => [key, fillEncrypted(value, asObject(declared)[key])]),
+        Object.entries(recorded).map(([key, value]) => [key, fillEncrypted(value, isObject(declared) ? declared[key] : null)]),
     );
 }
 

@@ -1,6 +1,7 @@
 /** What a stack has deployed. */
 import type { RecordedResource } from "../../clients/pulumiState";
-import { asObject, asString, type JsonObject } from "../../common/json";
+import { formatValue, type JsonObject } from "../../common/json";
+import { WORK } from "./resources";
 
 /** @returns undefined if the state cannot be read */
 export type ReadResources = () => readonly RecordedResource[] | undefined;
@@ -16,12 +17,12 @@ export interface StackState {
 export const isWork = ({ type }: RecordedResource): boolean =>
     /^mesos:index:(MarathonApp|MarathonPod|MetronomeJob)$/.test(type);
 
-export const recordedDefinition = ({ inputs }: RecordedResource): JsonObject => asObject(inputs?.["definition"]);
+/** Empty for a resource of another kind, and for a definition that is a secret as a whole. */
+export const recordedDefinition = (resource: RecordedResource): JsonObject => WORK.read(resource)?.definition ?? {};
 
 /** Ids of apps and pods begin with a slash, those of jobs do not. */
-export const recordedId = (resource: RecordedResource): string => asString(recordedDefinition(resource)["id"]);
+export const recordedId = (resource: RecordedResource): string => formatValue(recordedDefinition(resource)["id"]);
 
 export function findDeployedDefinition({ resources }: StackState, id: string): JsonObject | undefined {
-    const recorded = resources()?.find((resource) => isWork(resource) && recordedId(resource) === id);
-    return recorded && recordedDefinition(recorded);
+    return WORK.list(resources() ?? []).find(({ definition }) => definition["id"] === id)?.definition;
 }

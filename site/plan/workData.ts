@@ -1,7 +1,7 @@
 /** The directories in which campaigns, the build store and notebooks keep their work. Each has a name that does not depend on its host. */
 import type { RecordedResource } from "../../clients/pulumiState";
-import { asString } from "../../common/json";
-import { listRecordedServices } from "../change/hostRename";
+import { formatValue } from "../../common/json";
+import { listRecordedServices, type ReachableService } from "../deployed/resources";
 import { findDeployedDefinition } from "../deployed/state";
 import type { SiteConfig } from "../schema";
 import type { WorkloadData } from "../workloads/needs";
@@ -41,10 +41,10 @@ export function planWorkData(site: SiteConfig, plan: SitePlan): WorkDataPlan[] {
 export function findDeployedHost(
     { service, app, spec: { host } }: WorkDataPlan,
     resources: readonly RecordedResource[],
-): HostSpec | undefined {
+): ReachableService | undefined {
     const recorded = listRecordedServices(resources);
     if (service !== undefined) {
-        const found = recorded.filter(({ units }) => Object.hasOwn(units, service.unit));
+        const found = recorded.filter(({ units = {} }) => Object.hasOwn(units, service.unit));
         return found.find((one) => one.host === host) ?? found[0];
     }
     const constraints = findDeployedDefinition({ resources: () => resources }, app ?? "")?.["constraints"];
@@ -53,6 +53,6 @@ export function findDeployedHost(
             .flat()
             .map((one) => [one].flat())
             .find(([field]) => field === "hostname") ?? [];
-    const hostname = asString(pattern).replaceAll("\\", "");
+    const hostname = formatValue(pattern).replaceAll("\\", "");
     return recorded.find((spec) => spec.service.kind === "mesosAgent" && spec.service.hostname === hostname);
 }

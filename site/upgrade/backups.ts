@@ -1,15 +1,14 @@
 /** The hosts save all data by themselves, and no agent gets the login that can delete other hosts' backups. */
 import { storeKindOf } from "../../clients/backups/location";
-import { asObject, type JsonObject } from "../../common/json";
 import { abbreviateList } from "../../common/wording";
 import { localName } from "../deployed/place";
+import { type DeployedService, listDeployedServices, listFilePaths, readDeployedFile } from "../deployed/resources";
 import { DATA_SETTINGS, timerPaths } from "../services/backup/paths";
 import { isDataSecret, listDataSets } from "../services/backup/dataSets";
 import { listDataOnlyHosts, listTimerHosts } from "../services/backup/storeAccess";
 import type { ChangedDefault, Finder, Upgrade } from "./changedDefault";
-import { listDeployedServices, readDeployedFile } from "./deployed";
 
-const listTimers = ({ resources }: Upgrade): JsonObject[] =>
+const listTimers = ({ resources }: Upgrade): DeployedService[] =>
     ["backup", "dataBackup"].flatMap((kind) => listDeployedServices(resources, kind));
 
 /** The passwords of data outlast the loss of all hosts. */
@@ -20,7 +19,7 @@ const hasTimers = (upgrade: Upgrade): boolean =>
 /** The texts of their settings. A refresh finds none on a host that was reinstalled. */
 const readTimers = (upgrade: Upgrade): string[] =>
     listTimers(upgrade).flatMap((service) =>
-        Object.keys(asObject(service["files"]))
+        listFilePaths(service)
             .filter(
                 (path) => path === timerPaths.settings || (path.startsWith(DATA_SETTINGS) && path.endsWith(".json")),
             )

@@ -1,17 +1,16 @@
 /** Sites whose ports are open to others than `firewall` would admit. */
-import { asObject, asString, type JsonObject } from "../../common/json";
 import { SECRETS_TYPE } from "../deployed/record";
+import { type DeployedService, listDeployedServices, readDeployedFiles, SECURITY_RULES } from "../deployed/resources";
 import { EVERYWHERE, effectiveAudience } from "../plan/audiences";
 import type { ChangedDefault, Finder, Upgrade } from "./changedDefault";
-import { listDeployedServices, readDeployedFiles } from "./deployed";
 
-const isBareMetal = ({ machine }: JsonObject): boolean => machine === undefined;
+const isBareMetal = ({ machine }: DeployedService): boolean => machine === undefined;
 
 /** The rules are created before any other service, so a site that has none on any host was deployed without them. */
 function findOpenHosts({ resources }: Upgrade): ChangedDefault[] {
     const services = listDeployedServices(resources).filter(isBareMetal);
     const isWhole = resources.some(({ type }) => type === SECRETS_TYPE);
-    if (!isWhole || services.length === 0 || services.some(({ service }) => asObject(service)["filtersAll"] === true))
+    if (!isWhole || services.length === 0 || services.some(({ service }) => service.kind === "firewall" && service.filtersAll))
         return [];
     return [
         {
@@ -30,8 +29,8 @@ function findPrivateBalancers({ site, resources }: Upgrade): ChangedDefault[] {
     if (loadBalancer === undefined || openstack?.security.manage !== true) return [];
     if (effectiveAudience(site, "public") !== "public") return [];
     if (listDeployedServices(resources, "loadBalancer").every(isBareMetal)) return [];
-    const rules = resources.filter(({ type }) => type.endsWith(":SecGroupRule"));
-    if (rules.length === 0 || rules.some(({ inputs = {} }) => asString(inputs["remoteIpPrefix"]) === EVERYWHERE))
+    const rules = SECURITY_RULES.list(resources);
+    if (rules.length === 0 || rules.some(({ remoteIpPrefix }) => remoteIpPrefix === EVERYWHERE))
         return [];
     const harm = "open the apps behind the load balancers to everybody";
     return [{ path: ["firewall", "publicApps"], keep: false, safe: true, harm }];

@@ -1,6 +1,7 @@
 /** How Mesos is installed, and what agents offer and keep. */
-import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import type { DeployedService } from "../../common/json";
 import { formatNames } from "../../common/wording";
+import { listDeployedServices, readDeployedFile } from "../deployed/resources";
 import { taskOutputOf } from "../plan/agentCleaner";
 import { pullsImages, usesDocker } from "../plan/agentContainers";
 import { overridesByHost } from "../plan/agents";
@@ -9,16 +10,15 @@ import { agentPaths } from "../plan/paths";
 import type { PoolConfig } from "../schema";
 import { DEFAULT_IMAGE_HEADROOM, DEFAULT_TASK_OUTPUT } from "../schema/pools";
 import type { ChangedDefault, Upgrade } from "./changedDefault";
-import { listDeployedServices, readDeployedFile } from "./deployed";
 
 const DEFAULT_PORTS = "31000-32000";
 
-const hostOf = (service: JsonObject): string => asString(service["host"]);
+const hostOf = ({ host }: DeployedService): string => host;
 
 /** A site that moves from Apache Mesos gets clusterd's defaults. Those of a pool's or a host's own distribution have never changed. */
-function staysWithClusterd({ site, hosts }: Upgrade, service: JsonObject): boolean {
-    const { flavour, cgroup } = asObject(service["preflight"]);
-    const host = hosts.get(hostOf(service));
+function staysWithClusterd({ site, hosts }: Upgrade, service: DeployedService): boolean {
+    const { flavour, cgroup } = service.preflight ?? {};
+    const host = hosts.get(service.host);
     const wasApache = flavour === "apache" || cgroup === "v1";
     return site.distribution.flavour === "clusterd" && !wasApache && host !== undefined && !host.distribution;
 }
@@ -32,7 +32,7 @@ function findOfDistribution(upgrade: Upgrade): ChangedDefault[] {
     const hasOldPackage =
         distribution.kind === "apt" &&
         distribution.package === undefined &&
-        servers.some(({ packages }) => objectsIn(packages).some(({ name }) => name === "mesos"));
+        servers.some(({ packages }) => packages?.some(({ name }) => name === "mesos"));
     if (hasOldPackage)
         changes.push({
             path: ["distribution", "package"],
@@ -41,7 +41,7 @@ function findOfDistribution(upgrade: Upgrade): ChangedDefault[] {
             harm: "replace the package of Mesos",
         });
     const [bin, sbin] = [`${prefixOf(distribution)}/bin`, `${prefixOf(distribution)}/sbin`];
-    const startsFromSbin = (service: JsonObject): boolean =>
+    const startsFromSbin = (service: DeployedService): boolean =>
         ["master", "agent"].some((kind) => {
             const unit = readDeployedFile(service, `/etc/systemd/system/mesos-${kind}.service`);
             return /^ExecStart=\S+ (\S+)\/mesos-\w+$/m.exec(unit)?.[1] === sbin;
@@ -57,20 +57,20 @@ function findOfDistribution(upgrade: Upgrade): ChangedDefault[] {
 }
 
 /** A refresh drops a file that is missing on the host, but not its name among those of the unit. */
-const lacksCleaner = ({ units = {} }: JsonObject): boolean => !JSON.stringify(units).includes(agentPaths.cleanerUnit);
+const lacksCleaner = ({ units = {} }: DeployedService): boolean => !JSON.stringify(units).includes(agentPaths.cleanerUnit);
 
-const keepsAllOutput = (agent: JsonObject): boolean =>
+const keepsAllOutput = (agent: DeployedService): boolean =>
     lacksCleaner(agent) || /--max-mib 0\b/.test(readDeployedFile(agent, agentPaths.cleanerUnit));
 
-function keepsAllImages(agent: JsonObject): boolean {
+function keepsAllImages(agent: DeployedService): boolean {
     const flags = readDeployedFile(agent, agentPaths.env);
-    if (asObject(agent["preflight"])["docker"] !== undefined || /^MESOS_CONTAINERIZERS=.*docker/m.test(flags))
+    if (agent.preflight?.docker !== undefined || /^MESOS_CONTAINERIZERS=.*docker/m.test(flags))
         return lacksCleaner(agent) || /--headroom 0$/m.test(readDeployedFile(agent, agentPaths.cleanerUnit));
     return /^MESOS_IMAGE_PROVIDERS=.*docker/m.test(flags) && !/^MESOS_IMAGE_GC_CONFIG=/m.test(flags);
 }
 
 /** An override of other resources once reset an agent's ports. */
-function findPorts(name: string, pool: PoolConfig, agents: readonly JsonObject[]): ChangedDefault[] {
+function findPorts(name: string, pool: PoolConfig, agents: readonly DeployedService[]): ChangedDefault[] {
     const inherited = new Map<string, readonly string[]>();
     const withOwnPorts = new Set<string>();
     for (const [host, overrides] of overridesByHost(pool)) {
@@ -81,7 +81,7 @@ function findPorts(name: string, pool: PoolConfig, agents: readonly JsonObject[]
     }
     const hosts = agents
         .filter(
-            ({ service }) => JSON.stringify(asObject(asObject(service)["resources"])["ports"]) === "[[31000,32000]]",
+            ({ service }) => "resources" in service && JSON.stringify(service.resources.ports) === "[[31000,32000]]",
         )
         .map(hostOf)
         .filter((host) => !withOwnPorts.has(host));
@@ -94,7 +94,7 @@ function findPorts(name: string, pool: PoolConfig, agents: readonly JsonObject[]
     }));
 }
 
-function findOfPool(upgrade: Upgrade, name: string, pool: PoolConfig, agents: readonly JsonObject[]): ChangedDefault[] {
+function findOfPool(upgrade: Upgrade, name: string, pool: PoolConfig, agents: readonly DeployedService[]): ChangedDefault[] {
     const changes = findPorts(name, pool, agents);
     const withAllOutput = agents.filter(keepsAllOutput).map(hostOf);
     if (taskOutputOf(pool) !== false && withAllOutput.length > 0)
@@ -114,7 +114,7 @@ function findOfPool(upgrade: Upgrade, name: string, pool: PoolConfig, agents: re
             risk: "images can fill the disk",
             harm: `delete unused images on ${formatNames(withAllImages)}`,
         });
-    const hasSystemdSupport = (agent: JsonObject): boolean =>
+    const hasSystemdSupport = (agent: DeployedService): boolean =>
         staysWithClusterd(upgrade, agent) &&
         /^MESOS_SYSTEMD_ENABLE_SUPPORT=true$/m.test(readDeployedFile(agent, agentPaths.env));
     if (agents.some(hasSystemdSupport))
@@ -130,7 +130,7 @@ function findOfPool(upgrade: Upgrade, name: string, pool: PoolConfig, agents: re
 export function findMesosDefaults(upgrade: Upgrade): ChangedDefault[] {
     const agents = listDeployedServices(upgrade.resources, "mesosAgent");
     const ofPools = Object.entries(upgrade.site.pools).flatMap(([name, pool]) => {
-        const own = agents.filter(({ service }) => asObject(service)["pool"] === name);
+        const own = agents.filter(({ service }) => "pool" in service && service.pool === name);
         return findOfPool(upgrade, name, pool, own);
     });
     return [...findOfDistribution(upgrade), ...ofPools];

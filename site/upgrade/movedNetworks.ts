@@ -2,27 +2,32 @@
  * The fields of `firewall` that were in `openstack.security`. The records of programs' sites in states and backups still have them
  * there, as has the stack file from which an old backup is restored.
  */
+import * as z from "zod";
 import { type Issue, makeIssue } from "../../common/issue";
-import { asObject, omitKeys } from "../../common/json";
+import { type JsonObject, omitKeys } from "../../common/json";
 
 const MOVED_FIELDS = ["admins", "clients", "webClients", "hostNetworks", "ports"];
 
+const declarationSchema = z.looseObject({
+    openstack: z.looseObject({ security: z.record(z.string(), z.unknown()) }),
+    firewall: z.looseObject({}).optional(),
+});
+
 /** A field that is in both places stays, and is refused as unknown. */
 function findMoved(declaration: unknown) {
-    const site = asObject(declaration);
-    const [openstack, firewall] = [asObject(site["openstack"]), asObject(site["firewall"])];
-    const security = asObject(openstack["security"]);
-    const fields = MOVED_FIELDS.filter((field) => field in security && !(field in firewall));
-    return { site, openstack, security, firewall, fields };
+    const site = declarationSchema.safeParse(declaration).data;
+    const { security = {} } = site?.openstack ?? {};
+    const fields = MOVED_FIELDS.filter((field) => field in security && !(field in (site?.firewall ?? {})));
+    return { site, security, fields };
 }
 
 export function moveNetworks(declaration: unknown): unknown {
-    const { site, openstack, security, firewall, fields } = findMoved(declaration);
-    if (fields.length === 0) return declaration;
+    const { site, security, fields } = findMoved(declaration);
+    if (site === undefined || fields.length === 0) return declaration;
     return {
         ...site,
-        openstack: { ...openstack, security: omitKeys(security, ...fields) },
-        firewall: { ...firewall, ...Object.fromEntries(fields.map((field) => [field, security[field]])) },
+        openstack: { ...site.openstack, security: omitKeys(security as JsonObject, ...fields) },
+        firewall: { ...site.firewall, ...Object.fromEntries(fields.map((field) => [field, security[field]])) },
     };
 }
 

@@ -1,7 +1,7 @@
 /** Masters that were deployed to begin a new registry whenever they have none. */
+import { readDeployedFiles } from "../deployed/resources";
 import { masterPaths } from "../plan/paths";
 import type { Finder } from "./changedDefault";
-import { readDeployedFiles } from "./deployed";
 
 export const findAutoInitialize: Finder = ({ site, resources }) => {
     const isDeployed = readDeployedFiles(resources, masterPaths.env).some((text) =>

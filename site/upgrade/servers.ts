@@ -1,6 +1,6 @@
 /** Settings of the site's servers. Most take effect with a restart in turn, which ends no task. */
-import type { JsonObject } from "../../common/json";
 import { isFileWork, isProgramWork } from "../deployed/record";
+import { readDeployedFiles, WORK } from "../deployed/resources";
 import { followerPaths } from "../services/discovery/plan";
 import { launcherPath } from "../plan/launchers";
 import { DEFAULT_CRASH_LOOP_SEC, listsTaskKilling, MARATHON_TIMES } from "../plan/marathonDefaults";
@@ -9,7 +9,6 @@ import { masterPaths } from "../plan/paths";
 import { schedulerPaths } from "../plan/schedulers";
 import { masterDefaults } from "../schema/masters";
 import type { ChangedDefault, Upgrade } from "./changedDefault";
-import { readDeployedFiles } from "./deployed";
 
 const has = ({ resources }: Upgrade, path: string, pattern: RegExp): boolean =>
     readDeployedFiles(resources, path).some((text) => pattern.test(text));
@@ -68,23 +67,21 @@ function findMarathonFlags(upgrade: Upgrade): ChangedDefault[] {
 
 function findRollback({ site: { marathon }, resources }: Upgrade): ChangedDefault[] {
     if (marathon === undefined || marathon.onFailure === "keep") return [];
-    const apps = resources
-        .filter(({ type }) => /^mesos:index:Marathon(App|Pod)$/.test(type))
-        .flatMap((resource): JsonObject[] => {
-            const { inputs = {} } = resource;
-            if (isFileWork(resource)) return [inputs];
-            // A program's app that has the argument keeps it.
-            return isProgramWork(resource) && !("onFailure" in inputs) ? [{ onFailure: "keep" }] : [];
-        });
+    const apps = WORK.list(resources).flatMap(({ resource, onFailure, crashLoopSec }) => {
+        if (resource.type.endsWith("Job")) return [];
+        if (isFileWork(resource)) return [{ onFailure, crashLoopSec }];
+        // A program's app that has the argument keeps it.
+        return isProgramWork(resource) && onFailure === undefined ? [{ onFailure: "keep", crashLoopSec }] : [];
+    });
     const changes: ChangedDefault[] = [];
-    if (apps.some((app) => app["onFailure"] === "keep"))
+    if (apps.some((app) => app.onFailure === "keep"))
         changes.push({
             path: ["marathon", "onFailure"],
             keep: "keep",
             safe: "rollBack",
             risk: "a failed update stays, and Marathon's next leader ends the instances that still serve",
         });
-    if (apps.some((app) => app["onFailure"] === "rollBack" && !app["crashLoopSec"]))
+    if (apps.some((app) => app.onFailure === "rollBack" && !app.crashLoopSec))
         changes.push({
             path: ["marathon", "crashLoopSec"],
             keep: 0,

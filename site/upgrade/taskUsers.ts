@@ -1,10 +1,9 @@
 /** A site whose tasks were deployed as `nobody`. */
 import type { RecordedResource } from "../../clients/pulumiState";
-import { asObject, asString, objectsIn } from "../../common/json";
+import { listDeployedServices, readDeployedFiles } from "../deployed/resources";
 import { masterPaths } from "../plan/paths";
 import { taskUserOf } from "../plan/taskUsers";
 import type { ChangedDefault, Upgrade } from "./changedDefault";
-import { listDeployedServices, readDeployedFiles } from "./deployed";
 
 export const SHARED_USERS = {
     path: ["taskUsers"],
@@ -18,9 +17,7 @@ function runsAsNobody(resources: readonly RecordedResource[], principal: string)
     const rule = JSON.stringify({ principals: { values: [principal] }, users: { values: ["nobody"] } }).slice(0, -3);
     const readTaskRules = (acls: string): string => /"run_tasks": \[.*?\n {2}\]/s.exec(acls)?.[0] ?? "";
     return (
-        listDeployedServices(resources)
-            .map(({ service }) => asObject(service))
-            .some((service) => service["principal"] === principal && service["user"] === "nobody") ||
+        listDeployedServices(resources).some(({ service }) => "principal" in service && service.principal === principal && service.user === "nobody") ||
         readDeployedFiles(resources, masterPaths.acls).some((acls) => readTaskRules(acls).includes(rule))
     );
 }
@@ -35,8 +32,8 @@ function listMovingFrameworks({ site, declared, resources }: Upgrade): string[] 
 
 /** Whether agents have a user that only `taskUsers: separate` creates. */
 export function hasSeparateUsers({ site, declared, resources }: Upgrade): boolean {
-    const listNames = (pools: readonly { readonly users?: unknown }[]): string[] =>
-        pools.flatMap(({ users }) => objectsIn(users).map(({ name }) => asString(name)));
+    const listNames = (pools: readonly { readonly users?: readonly { readonly name?: string }[] }[]): string[] =>
+        pools.flatMap(({ users = [] }) => users.flatMap(({ name }) => name ?? []));
     const named = listNames(Object.values(declared.pools ?? {}));
     const deployed = listNames(listDeployedServices(resources, "mesosAgent"));
     return listNames(Object.values(site.pools)).some((name) => !named.includes(name) && deployed.includes(name));

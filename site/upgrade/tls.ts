@@ -1,8 +1,8 @@
 /** Servers that are deployed with less TLS than their `tls` gives by default. */
 import { ANY_BALANCER, formatPortAddress, listAppAddresses } from "../../definitions/balancer/addresses";
-import { asObject, asString, type JsonObject } from "../../common/json";
 import { mesosLadder, type TlsLadder, zookeeperLadder } from "../change/tlsChange";
 import { hostUses } from "../checks/hostUses";
+import { type DeployedService, listDeployedServices, listFilePaths, readDeployedFile } from "../deployed/resources";
 import { isWork, recordedDefinition, recordedId } from "../deployed/state";
 import { formatPath } from "../fieldPath";
 import { SITE_CERTIFICATE } from "../services/discovery/balancerTls";
@@ -10,15 +10,12 @@ import { certificatePath } from "../services/discovery/plan";
 import { listPlacedPages, type PlacedPage } from "../plan/placements";
 import { listNeeds } from "../workloads/workload";
 import type { ChangedDefault, Finder, Upgrade } from "./changedDefault";
-import { listDeployedServices, readDeployedFile } from "./deployed";
 
 const RUNBOOK = "docs/runbooks/tls.md";
 
-const serviceOf = (inputs: JsonObject): JsonObject => asObject(inputs["service"]);
-
 /** After a rollout that has stopped half-way, the servers differ. @returns -1 for plain text, and Infinity without servers */
-const findLowestStep = ({ modes }: TlsLadder, servers: readonly JsonObject[]): number =>
-    Math.min(...servers.map((inputs) => modes.indexOf(asString(serviceOf(inputs)["tlsMode"]))));
+const findLowestStep = ({ modes }: TlsLadder, servers: readonly DeployedService[]): number =>
+    Math.min(...servers.map(({ service }) => ("tlsMode" in service ? modes.indexOf(service.tlsMode ?? "") : -1)));
 
 /** The field and both of its values. A mode of undefined is plain text. */
 function describeModes(
@@ -62,7 +59,7 @@ const findMasters: Finder = (upgrade) => {
 
 const findSchedulers: Finder = ({ site, resources }) =>
     (["marathon", "metronome"] as const).flatMap((kind) => {
-        const isPlain = listDeployedServices(resources, kind).some((inputs) => !serviceOf(inputs)["tls"]);
+        const isPlain = listDeployedServices(resources, kind).some(({ service }) => !("tls" in service && service.tls));
         if (site[kind]?.tls === undefined || !isPlain) return [];
         const risk = `the secrets of ${kind === "marathon" ? "apps" : "jobs"} travel in plain text`;
         return { path: [kind, "tls"], keep: false, safe: true, risk, harm: "lock out clients that use HTTP" };
@@ -85,7 +82,7 @@ function findHolder({ site, resources }: Upgrade, port: number): string | undefi
 const findBalancers: Finder = (upgrade) => {
     const port = upgrade.site.loadBalancer?.tls?.port;
     const balancers = listDeployedServices(upgrade.resources, "loadBalancer");
-    const hasTls = balancers.every(({ files }) => certificatePath(SITE_CERTIFICATE) in asObject(files));
+    const hasTls = balancers.every(({ files = {} }) => certificatePath(SITE_CERTIFICATE) in files);
     if (port === undefined || hasTls) return [];
     const holder = findHolder(upgrade, port);
     const change = { path: ["loadBalancer", "tls"], keep: false };
@@ -102,10 +99,10 @@ function isDeployed({ site, resources }: Upgrade, { role }: PlacedPage): boolean
 
 const findPages: Finder = (upgrade) => {
     const pages = listPlacedPages(upgrade.site).filter((page) => isDeployed(upgrade, page));
-    const accessFiles = listDeployedServices(upgrade.resources).flatMap((inputs) =>
-        Object.keys(asObject(inputs["files"]))
+    const accessFiles = listDeployedServices(upgrade.resources).flatMap((service) =>
+        listFilePaths(service)
             .filter((path) => /\/page-\d+\.json$/.test(path))
-            .map((path) => readDeployedFile(inputs, path)),
+            .map((path) => readDeployedFile(service, path)),
     );
     const isOffered = accessFiles.some((text) => /"requiresTls":\s*false/.test(text));
     if (pages.length === 0 || (accessFiles.length > 0 && !isOffered)) return [];

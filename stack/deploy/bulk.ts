@@ -9,13 +9,14 @@ import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { findPulumiProject, stackFileOf } from "../../clients/pulumiProject";
 import type { ExportedState, RecordedResource } from "../../clients/pulumiState";
-import { asObject, asString } from "../../common/json";
 import { listTree } from "../../common/listTree";
 import type { BulkRun } from "../../common/runContext";
 import { digestUrn } from "../../provider/bulkRun";
 import { INTENDED, isIntended } from "../../provider/intended";
 import { addReason } from "../../provider/unfinishedReason";
+import { isNumerous, SERVICES } from "../../site/deployed/resources";
 import { loadStack } from "../../site/load";
+import { peekField } from "../../site/peekField";
 import type { StackCommands } from "../engine/stackCommands";
 import type { Step } from "../preview/steps";
 import { editResources } from "../stateEdit";
@@ -29,7 +30,6 @@ export const LARGE_STACK_APPS = 150;
 const MAX_MARKED_WORK = 8000;
 /** The marks cost about as much as the writes for that many steps. */
 const MANY_UPDATES = 10;
-const NUMEROUS_KINDS = ["mesosAgent", "nodeExporter"];
 /** The inputs that a refresh reads from the host. An agent's attributes and resources are not among them. */
 const OBSERVED_PATH = /^(files|units|directories|packages|users|holdDrift|isDockerDown|service\.drained)\b/;
 
@@ -60,9 +60,6 @@ export type WritePlan =
           readonly targets: readonly string[];
       };
 
-const isNumerous = ({ type, inputs = {} }: RecordedResource): boolean =>
-    type === "mesos:index:HostConfig" && NUMEROUS_KINDS.includes(asString(asObject(inputs["service"])["kind"]));
-
 /** The plugin's id is `TIER/HOST`. */
 const tierOf = ({ id = "" }: RecordedResource): string => id.slice(0, id.lastIndexOf("/"));
 
@@ -80,8 +77,7 @@ export function declaresManyApps({ folder, name }: StackCommands): boolean {
     try {
         // Large stack files take a while to load.
         if (file === undefined || !readFileSync(file, "utf8").includes("apps")) return false;
-        const { apps } = asObject(loadStack(file).config);
-        const folders = Array.isArray(apps) ? apps.map(asString) : [];
+        const folders = peekField(loadStack(file).config, "apps") ?? [];
         return folders.flatMap((one) => listTree(resolve(folder, one))).length >= LARGE_STACK_APPS;
     } catch {
         // The program reports it.
@@ -90,10 +86,12 @@ export function declaresManyApps({ folder, name }: StackCommands): boolean {
 }
 
 /** Whether a refresh would find all that the step does. It looks only at the files and units that the state names. */
-function isObservable({ paths, after }: Step, { inputs = {} }: RecordedResource): boolean {
-    const addsNothing = (input: string): boolean =>
-        Object.keys(asObject(after?.inputs?.[input])).every((name) => name in asObject(inputs[input]));
-    return paths.every((path) => OBSERVED_PATH.test(path)) && ["files", "units"].every(addsNothing);
+function isObservable({ paths, after }: Step, recorded: RecordedResource): boolean {
+    const [next, known] = [SERVICES.read(after), SERVICES.read(recorded)];
+    if (next === undefined || known === undefined) return false;
+    const addsNothing = (input: "files" | "units"): boolean =>
+        Object.keys(next[input] ?? {}).every((name) => name in (known[input] ?? {}));
+    return paths.every((path) => OBSERVED_PATH.test(path)) && addsNothing("files") && addsNothing("units");
 }
 
 /** @returns the exported state, to be imported before the run */

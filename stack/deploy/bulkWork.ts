@@ -1,15 +1,16 @@
 /** The part of `bulk.ts` that concerns apps, pods and groups: which of their steps can be marked, and the records of new ones. */
 import { plainSecret, type RecordedResource } from "../../clients/pulumiState";
 import { isResident } from "../../definitions/marathon/defaults";
-import { asObject, asString, isObject, type Json, omitKeys, UNKNOWN } from "../../common/json";
+import { formatValue, isObject, type Json, type JsonObject, omitKeys, UNKNOWN } from "../../common/json";
 import { HIDDEN, INTENDED } from "../../provider/intended";
+import { type AnyResource, WORK } from "../../site/deployed/resources";
 import type { Step } from "../preview/steps";
 
 export const isApp = ({ type }: { readonly type: string }): boolean => /^mesos:index:Marathon(App|Pod)$/.test(type);
 
 export const isGroup = ({ type }: { readonly type: string }): boolean => type === "mesos:index:MarathonGroup";
 
-const definitionOf = ({ after }: Step) => asObject(after?.inputs?.["definition"]);
+const definitionOf = ({ after }: Step): JsonObject => WORK.read(after)?.definition ?? {};
 
 /** A refresh reads all of a definition, so it finds whatever a killed run has done. */
 export function canMark(step: Step): boolean {
@@ -23,8 +24,8 @@ export function canMark(step: Step): boolean {
 }
 
 /** What tells the apps of one Marathon from others. */
-const placeOf = ({ parent, inputs }: Pick<RecordedResource, "parent"> & { readonly inputs?: object }): string =>
-    JSON.stringify([parent, asObject(asObject(inputs)["server"])["urls"]]);
+const placeOf = (app: AnyResource & Pick<RecordedResource, "parent">): string =>
+    JSON.stringify([app.parent, WORK.read(app)?.server?.urls]);
 
 /** A preview has no passwords, so the record of a new app takes its way to Marathon from one that exists. */
 export function findDonors(resources: readonly RecordedResource[]): (step: Step) => RecordedResource | undefined {
@@ -52,7 +53,7 @@ export function recordIntention(step: Step, donor: RecordedResource): RecordedRe
         // So that a `destroy` removes it while Marathon still runs.
         dependencies,
         custom: true,
-        id: asString(definition["id"]),
+        id: formatValue(definition["id"]),
         inputs: {
             ...omitKeys(inputs, "balancers", "cluster", "volumeApps", "mesos", "agents"),
             definition: keepSecret(definition),

@@ -10,12 +10,12 @@ import {
     readVariableConsents,
 } from "../../common/consent";
 import { firstLine, UserError } from "../../common/errors";
-import { asObject, asString } from "../../common/json";
 import { updateRunContext } from "../../common/runContext";
 import { wrapLines } from "../../common/wrapping";
 import { warn } from "../../common/warn";
 import { createHolder, readInheritedHolder } from "../../provider/lock/holder";
 import { loadStack } from "../../site/load";
+import { peekField } from "../../site/peekField";
 import { ABORT_SIGNAL } from "../engine/signals";
 import type { StackLocation } from "../location";
 import { holdLock } from "../lock/hold";
@@ -62,10 +62,10 @@ export interface Outcome {
 export class DeploymentRefused extends UserError {}
 
 function readDeclaration({ file, recorded }: StackLocation, field: "cluster" | "confirm"): string {
-    if (recorded !== undefined) return asString(asObject(recorded.config)[field]);
+    if (recorded !== undefined) return peekField(recorded.config, field) ?? "";
     // Large stack files take a while to load.
     const isMentioned = existsSync(file) && readFileSync(file, "utf8").includes(field);
-    return isMentioned ? asString(asObject(loadStack(file).config)[field]) : "";
+    return (isMentioned ? peekField(loadStack(file).config, field) : undefined) ?? "";
 }
 
 /** A mistyped consent would otherwise show only when its step is refused, half-way through the run. */

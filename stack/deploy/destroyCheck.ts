@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { confirms } from "../../common/consent";
 import { UserError } from "../../common/errors";
-import { asString } from "../../common/json";
+import { formatValue } from "../../common/json";
 import { formatDataLoss, formatDataRefusal, nameData } from "../../provider/gate/machineData";
 import { readVolumeAccess } from "../../provider/volumes/access";
 import { liveVolumeSources, takeInventory, type VolumeSources } from "../../provider/volumes/inventory";
@@ -84,7 +84,7 @@ export async function checkDestroy(
     // A site that a program declares takes consents only from the variable.
     const result = existsSync(location.file) ? planStackFile(location.file).result : undefined;
     const declared = result !== undefined && "plan" in result ? result : undefined;
-    const site = { cluster: asString(recorded["cluster"]), confirm: declared?.plan.confirm };
+    const site = { cluster: formatValue(recorded["cluster"]), confirm: declared?.plan.confirm };
     const data = listMachineData(declared === undefined ? [] : planWorkData(declared.site, declared.plan), resources);
     const warnings = [...checkMachineData(data, site), ...(await checkVolumes(resources, site, sources))];
     for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);

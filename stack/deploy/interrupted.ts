@@ -2,11 +2,12 @@
 import { addResources, type ExportedState, parseState, type RecordedResource } from "../../clients/pulumiState";
 import { nameOf } from "../../clients/pulumiUrn";
 import { consentTo, readRunConsents } from "../../common/consent";
-import { asObject, asString } from "../../common/json";
 import type { ProcessResult } from "../../common/process";
 import type { RunContext } from "../../common/runContext";
 import { warn } from "../../common/warn";
 import { formatNames } from "../../common/wording";
+import { ROLE_SETTINGS, SERVICES } from "../../site/deployed/resources";
+import { recordedId } from "../../site/deployed/state";
 import { says } from "../engine/formats";
 import { DEPLOYMENT_SEC, type StackCommands, type StackState, UNATTENDED } from "../engine/stackCommands";
 import type { RunScope } from "./deployment";
@@ -23,23 +24,16 @@ export const listPendingCreations = (state: ExportedState | undefined): Recorded
     (state?.pending ?? []).filter(({ type }) => type === "creating").map(({ resource }) => resource);
 
 /** The id that the plugin gives a resource. @returns "" where only its creation can tell */
-function predictId({ type, inputs = {} }: RecordedResource): string {
-    if (type === "mesos:index:HostConfig")
-        return `${asString(asObject(inputs["rollout"])["tier"])}/${asString(inputs["host"])}`;
-    if (/^mesos:index:Mesos(Quota|Weight)$/.test(type)) return asString(inputs["role"]);
-    return /^mesos:index:(MarathonApp|MarathonPod|MetronomeJob)$/.test(type)
-        ? asString(asObject(inputs["definition"])["id"])
-        : "";
+function predictId(resource: RecordedResource): string {
+    const service = SERVICES.read(resource);
+    if (service !== undefined) return `${service.rollout.tier}/${service.host}`;
+    return ROLE_SETTINGS.read(resource)?.role ?? recordedId(resource);
 }
 
 /** The same for all names under which a thing may be declared. */
 function identify(resource: RecordedResource): string {
-    const { connection, service } = resource.inputs ?? {};
-    return JSON.stringify(
-        service === undefined
-            ? [resource.type, predictId(resource)]
-            : [asObject(service)["kind"], asObject(connection)["address"]],
-    );
+    const { service, connection } = SERVICES.read(resource) ?? {};
+    return JSON.stringify(service === undefined ? [resource.type, predictId(resource)] : [service.kind, connection?.address]);
 }
 
 /** The creations that a killed run has begun, and that no resource stands for. They may be running. */
@@ -164,9 +158,7 @@ export async function clearCreations(stack: StackCommands, exported: StackState)
     process.stderr.write(`removing what an interrupted run was creating: ${listNames(records)}\n`);
     await stack.runCommand(["stack", "import"], { input: addResources(exported.text, records) });
     // No preview has shown these steps, so a host that is down must not fail the run.
-    const consents = records.flatMap(({ inputs: { cluster, host } = {} }) =>
-        typeof host === "string" ? consentTo(asString(cluster), "forget", host) : [],
-    );
+    const consents = SERVICES.list(records).map(({ cluster = "", host }) => consentTo(cluster, "forget", host));
     const context = { interrupted: records.map(({ urn }) => urn), consents: [...readRunConsents(), ...consents] };
     await stack.runCommand(["destroy", ...UNATTENDED, `--message=${CLEARING_MESSAGE}`, ...toTargets(records)], {
         context,

@@ -1,11 +1,11 @@
 /** Compares a checkout with the last deployment. Every backend keeps a history of runs, with the commit and the configuration of each. */
 import { existsSync, readFileSync } from "node:fs";
 import { parseDocument } from "yaml";
-import { asObject, isObject, type Json } from "../../common/json";
+import { isObject, type Json } from "../../common/json";
 import { runProcess } from "../../common/process";
 import { describeUser } from "../../provider/lock/holder";
 import type { CommandStack, QueryEngine } from "../engine/backends";
-import { says } from "../engine/formats";
+import { says, stackFileSchema } from "../engine/formats";
 
 /** An entry of `pulumi stack history --json`. */
 export interface Update {
@@ -103,7 +103,7 @@ function compareSettings({ config }: Update, file: string): string[] {
     const deployed = config?.[SITE_KEY]?.objectValue;
     const document = parseDocument(existsSync(file) ? readFileSync(file, "utf8") : "", { merge: true });
     if (deployed === undefined || document.errors.length > 0) return [];
-    const declared = asObject(asObject(document.toJS() as Json)["config"])[SITE_KEY];
+    const declared = stackFileSchema.safeParse(document.toJS()).data?.config[SITE_KEY];
     return listSettingChanges(deployed, declared ?? {}, "");
 }
 

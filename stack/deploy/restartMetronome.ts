@@ -13,11 +13,11 @@ import { type Clock, realClock } from "../../common/clock";
 import { firstLine } from "../../common/errors";
 import { waitFor } from "../../common/poll";
 import { warn } from "../../common/warn";
-import { listRecordedServices } from "../../site/change/hostRename";
-import type { HostSpec, SchedulerService } from "../../site/plan/types";
+import { listRecordedServices, type ReachableService } from "../../site/deployed/resources";
+import type { SchedulerService } from "../../site/plan/types";
 import type { StackLocation } from "../location";
 
-type Server = HostSpec & { readonly service: SchedulerService };
+type Server = ReachableService & { readonly service: SchedulerService };
 
 export interface RestartParts {
     readonly client: SchedulerClient;

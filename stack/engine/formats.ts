@@ -1,5 +1,7 @@
 /** All that depends on Pulumi's wording, or on how it stores a state. Paths are those of Pulumi's source. */
 import { gunzipSync } from "node:zlib";
+import * as z from "zod";
+import type { Json } from "../../common/json";
 
 const MESSAGES = {
     unknownStack: /no stack named/,
@@ -19,6 +21,16 @@ export const says = (text: string, message: keyof typeof MESSAGES): boolean => M
 
 /** The engine reports the one reason of an unfinished change as a list. */
 export const unwrapError = (message: string): string => message.replace(/^1 error occurred:\s+\* /, "");
+
+/** What Pulumi reads in a stack file (sdk/go/common/workspace/project.go). */
+export const stackFileSchema = z.object({
+    secretsprovider: z.string().nullish(),
+    encryptionsalt: z.string().nullish(),
+    config: z
+        .record(z.string(), z.custom<Json>())
+        .nullish()
+        .transform((config) => config ?? {}),
+});
 
 export interface StateLock {
     readonly user: string;

@@ -1,12 +1,12 @@
 /** The engine reads the stack file before our program does. It takes any size, and its messages about syntax name no cause. */
 import { existsSync } from "node:fs";
 import { formatIssues, type Issue } from "../../common/issue";
-import { asObject } from "../../common/json";
 import { findSizeFault, readSourceText } from "../../common/source/sourceFile";
 import { normalizeText, type SourceFault } from "../../common/source/text";
 import { checkConfigSize } from "../../site/stackFile/configSize";
 import { EngineReader } from "../../site/stackFile/engineReader";
 import { toIssue } from "../../site/stackFile/faults";
+import { stackFileSchema } from "./formats";
 import "../../workloads/traits";
 
 const locate = (file: string, fault: SourceFault): Issue => ({ ...toIssue(fault), file });
@@ -21,7 +21,7 @@ function findFaults(file: string): Issue[] {
     const text = readSourceText(file);
     if (typeof text !== "string") return [locate(file, text)];
     const reader = new EngineReader(normalizeText(text));
-    const size = checkConfigSize(asObject(asObject(reader.readFile())["config"]));
+    const size = checkConfigSize(stackFileSchema.safeParse(reader.readFile()).data?.config ?? {});
     const faults = reader.faults.map((fault) => locate(file, fault));
     return size?.isFatal === true ? [...faults, { ...size.issue, file }] : faults;
 }

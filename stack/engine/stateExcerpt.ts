@@ -17,14 +17,12 @@ import {
 import { dirname, join, relative } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { RecordedResource } from "../../clients/pulumiState";
-import { asObject, asString } from "../../common/json";
 import { findPending } from "../../provider/pending";
 import { listServerSources } from "../../site/deployed/record";
+import { isNumerous, SERVICES } from "../../site/deployed/resources";
 
 /** That of about 600 agents. */
 export const LARGE_STATE_BYTES = 8 * 2 ** 20;
-
-const NUMEROUS_KINDS = ["mesosAgent", "nodeExporter"];
 
 const digestOf = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 16);
 
@@ -32,13 +30,12 @@ const digestOf = (text: string): string => createHash("sha256").update(text).dig
 function shortenState(text: string): string {
     const state = JSON.parse(text) as { checkpoint: { latest: { resources: readonly RecordedResource[] } } };
     const tiers = new Set<unknown>();
-    const isNeeded = ({ type, inputs = {}, outputs }: RecordedResource): boolean => {
-        const kind = asString(asObject(inputs["service"])["kind"]);
-        if (type !== "mesos:index:HostConfig" || !NUMEROUS_KINDS.includes(kind)) return true;
-        const { tier } = asObject(inputs["rollout"]);
+    const isNeeded = (resource: RecordedResource): boolean => {
+        if (!isNumerous(resource)) return true;
+        const tier = SERVICES.read(resource)?.rollout.tier;
         const isFirst = !tiers.has(tier);
         tiers.add(tier);
-        return isFirst || findPending(outputs) !== undefined;
+        return isFirst || findPending(resource.outputs) !== undefined;
     };
     const { latest } = state.checkpoint;
     const needed = latest.resources.filter(isNeeded);

@@ -4,7 +4,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { importModule, importSteps } from "../../common/importModule";
-import { asString } from "../../common/json";
+import { PROVIDERS } from "../../site/deployed/resources";
 import { listPluginFolders, linkHome, pluginFolderName, type PluginVersion, type Substitute } from "./linkedHome";
 import { importsOtherCode, readProgramTexts } from "./programText";
 
@@ -52,8 +52,9 @@ function listWanted({ folder, resources }: OwnProgram, name: string): WantedPlug
         resources.filter(({ urn }) => /(::|\$)pulumi-mesos:\w+:/.test(urn)).map(({ provider }) => provider),
     );
     const versions = new Map([[findSdkVersion(folder, name) ?? "", false]]);
-    for (const { urn, id = "", inputs } of resources.filter(({ type }) => type === `pulumi:providers:${name}`)) {
-        const version = asString(inputs?.["version"]).replace(/^v/, "");
+    for (const provider of PROVIDERS.list(resources.filter(({ type }) => type === `pulumi:providers:${name}`))) {
+        const { urn, id = "" } = provider.resource;
+        const version = provider.version?.replace(/^v/, "") ?? "";
         versions.set(version, versions.get(version) === true || ofSites.has(`${urn}::${id}`));
     }
     return [...versions]

@@ -4,9 +4,10 @@ import { firstLine } from "../../common/errors";
 import { compareNames } from "../../common/wording";
 import type { LockHost } from "../../provider/lock/share";
 import { keepsLock } from "../../provider/lock/siteLock";
+import { isReachable, type PlacedService, SERVICES } from "../../site/deployed/resources";
 import { keepMembers } from "../../site/plan/elastic";
 import { listServices } from "../../site/plan/services";
-import type { HostSpec, SitePlan } from "../../site/plan/types";
+import type { SitePlan } from "../../site/plan/types";
 import { completeConnections } from "../connections";
 import { preparePulumi } from "../engine/run";
 import { planLocation, type StackLocation } from "../location";
@@ -17,7 +18,7 @@ const MIN_HOSTS = 5;
 /** These keep the lock while the only server reboots, or when all servers are lost. */
 const MIN_OTHERS = 2;
 
-function chooseHosts(services: readonly HostSpec[]): LockHost[] {
+function chooseHosts(services: readonly PlacedService[]): LockHost[] {
     const online = services.filter(({ offline }) => offline !== true);
     const servers = new Set(online.filter(({ service }) => keepsLock(service.kind)).map(({ host }) => host));
     const hosts = [...new Map(online.map(({ host, connection }) => [host, { host, connection }])).values()];
@@ -56,11 +57,5 @@ export async function findLockHosts(location: StackLocation, log: (line: string)
     const state = await new PulumiStack(location.folder, location.stack).exportState().catch(warn);
     const resources = state?.resources ?? [];
     if (plans.length > 0) return plans.flatMap((plan) => listLockHosts(completeConnections(plan, resources)));
-    const services = resources.filter(({ type }) => type === "mesos:index:HostConfig");
-    // An encrypted connection has no address.
-    return chooseHosts(
-        services
-            .map(({ inputs }) => inputs as unknown as HostSpec)
-            .filter(({ connection }) => typeof connection.address === "string"),
-    );
+    return chooseHosts(SERVICES.list(resources).filter(isReachable));
 }

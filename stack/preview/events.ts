@@ -2,6 +2,8 @@
  * The engine's events, as `pulumi preview --event-log FILE` writes them: one JSON object for each line
  * (sdk/go/common/apitype/events.go in Pulumi). Only fields that a report needs are declared.
  */
+import { secretText } from "../../clients/pulumiState";
+import type { JsonObject } from "../../common/json";
 import { decodeFact, type LoggedFact } from "../../provider/facts";
 
 export interface ResourceState {
@@ -15,8 +17,8 @@ export interface ResourceState {
     readonly retainOnDelete?: boolean;
     /** Why the last change is unfinished. */
     readonly initErrors?: readonly string[];
-    readonly inputs?: Readonly<Record<string, unknown>>;
-    readonly outputs?: Readonly<Record<string, unknown>>;
+    readonly inputs?: JsonObject;
+    readonly outputs?: JsonObject;
 }
 
 export interface StepMetadata {
@@ -62,9 +64,6 @@ export interface EngineEvent {
 
 /** The key that marks a secret value (sdk/v3/go/common/resource/sig in Pulumi). */
 const signatureKey = "4dabf18193072939515e22adb298388d";
-
-/** The engine masks most secrets with this text. */
-export const secretText = "[secret]";
 
 function maskSecret(_key: string, value: unknown): unknown {
     return typeof value === "object" && value !== null && signatureKey in value ? secretText : value;

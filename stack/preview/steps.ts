@@ -1,7 +1,6 @@
 /** Reads a preview from the engine's events: what happens to each resource, and the provider's messages and facts about it. */
 import { nameOf, stackOf } from "../../clients/pulumiUrn";
 import { groupBy } from "../../common/groupBy";
-import { asObject } from "../../common/json";
 import type { LoggedFact } from "../../provider/facts";
 import { findPending } from "../../provider/pending";
 import { splitRecorded } from "../../provider/unfinishedReason";
@@ -161,11 +160,11 @@ const findFacts = (entries: readonly LogEntry[]): (LogEntry & { readonly fact: L
 /** The engine refreshes resources whose last change is unfinished or pending, even when the others are not checked. */
 const isAlwaysRefreshed = ({ before }: RefreshedResource): boolean =>
     (before?.initErrors ?? []).length > 0 ||
-    splitRecorded(asObject(before?.outputs)).reason !== undefined ||
+    splitRecorded(before?.outputs ?? {}).reason !== undefined ||
     wasPending(before);
 
 export const wasPending = (state: ResourceState | undefined): boolean =>
-    findPending(asObject(state?.outputs)) !== undefined;
+    findPending(state?.outputs) !== undefined;
 
 const keyOf = ({ isRefreshing, urn = "" }: Pick<LogEntry, "isRefreshing" | "urn">): string => `${isRefreshing} ${urn}`;
 

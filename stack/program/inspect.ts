@@ -2,6 +2,7 @@
 import { fork } from "node:child_process";
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
+import * as z from "zod";
 import {
     findPulumiProject,
     type PulumiProject,
@@ -10,10 +11,11 @@ import {
 } from "../../clients/pulumiProject";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { UsageError } from "../../common/errors";
-import { asObject, asString, type Json, omitUndefined } from "../../common/json";
+import { isObject, type Json, omitUndefined } from "../../common/json";
 import { PROJECT_DIR } from "../../common/project";
 import { UNREAD_SECRET } from "../../components/site/inspector";
 import { expandHome, hasSecure } from "../../site/load";
+import { peekField } from "../../site/peekField";
 import type { ProgramWork } from "../../site/programWork";
 import { loadProgramStack, type RecordedSite, type StackLocation } from "../location";
 import type { ProgramReport, ProgramRequest } from "./messages";
@@ -37,14 +39,24 @@ export interface Inspection {
     readonly failure?: string;
 }
 
+const runtimeSchema = z.union([
+    z.string().transform((name) => ({ name, options: undefined })),
+    z.object({
+        name: z.string(),
+        options: z.object({ typescript: z.unknown(), tsconfig: z.string(), nodeargs: z.string() }).partial().nullish(),
+    }),
+]);
+
+/** @returns undefined if it is invalid, which the engine reports */
+const readRuntime = ({ file }: PulumiProject) => runtimeSchema.safeParse(readProjectSettings(file)["runtime"]).data;
+
 /** @returns undefined unless the project runs a Node.js program of the user's */
 export function findOwnProgram(folder: string): PulumiProject | undefined {
     const project = findPulumiProject(folder);
     if (project === undefined || runsPackageProgram(folder)) return undefined;
-    const { runtime } = readProjectSettings(project.file);
     const entries = ["package.json", "index.ts", "index.js"];
     const hasCode = project.main !== undefined || entries.some((name) => existsSync(join(project.folder, name)));
-    return hasCode && (asObject(runtime)["name"] ?? runtime) === "nodejs" ? project : undefined;
+    return hasCode && readRuntime(project)?.name === "nodejs" ? project : undefined;
 }
 
 /** The stack's configuration by `NAMESPACE:NAME`, with its secrets encrypted. */
@@ -58,7 +70,7 @@ export function listSettings(location: StackLocation): (readonly [string, Json])
 
 function formatSetting(value: Json): string {
     const hideSecret = (_key: string, item: unknown): unknown =>
-        typeof asObject(item)["secure"] === "string" ? UNREAD_SECRET : item;
+        isObject(item) && typeof item["secure"] === "string" ? UNREAD_SECRET : item;
     const plain = hideSecret("", value ?? "");
     return typeof plain === "string" ? plain : JSON.stringify(plain, hideSecret);
 }
@@ -72,9 +84,7 @@ const explainMissingValue = (failure: string | undefined): string | undefined =>
 
 /** Folder, variables and arguments are those that Pulumi's language host would use. Secrets travel through the pipe. */
 function runProgram(project: PulumiProject, request: Omit<ProgramRequest, "entry">): Promise<ProgramReport> {
-    const { typescript, tsconfig, nodeargs } = asObject(
-        asObject(readProjectSettings(project.file)["runtime"])["options"],
-    );
+    const { typescript, tsconfig, nodeargs = "" } = readRuntime(project)?.options ?? {};
     const main = resolve(project.folder, project.main ?? ".");
     const found = statSync(main, { throwIfNoEntry: false });
     const fail = (failure: string): ProgramReport => ({ sites: [], resources: [], failure });
@@ -84,12 +94,12 @@ function runProgram(project: PulumiProject, request: Omit<ProgramRequest, "entry
         );
     const child = fork(join(PROJECT_DIR, "bin", "programRunner.js"), {
         cwd: found.isDirectory() ? main : dirname(main),
-        execArgv: asString(nodeargs).split(/\s+/).filter(Boolean),
+        execArgv: nodeargs.split(/\s+/).filter(Boolean),
         env: {
             ...process.env,
             PULUMI_NODEJS_ROOT_DIRECTORY: project.folder,
             PULUMI_NODEJS_TYPESCRIPT: String(typescript !== false),
-            PULUMI_NODEJS_TSCONFIG_PATH: asString(tsconfig) || undefined,
+            PULUMI_NODEJS_TSCONFIG_PATH: tsconfig || undefined,
         },
         // Without the engine, nothing would remove secrets from what the program prints.
         stdio: ["ignore", "ignore", "ignore", "ipc"],
@@ -138,7 +148,7 @@ export async function inspectProgram(
             .filter(({ declaration }) => declaration !== undefined)
             .map(({ name, declaration, givenSecrets, origins, work }) => ({
                 name,
-                cluster: asString(asObject(declaration)["cluster"]),
+                cluster: peekField(declaration, "cluster") ?? "",
                 config: expandHome(declaration),
                 secrets: omitUndefined(givenSecrets),
                 resources,

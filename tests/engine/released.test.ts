@@ -10,7 +10,7 @@ import { nameOf } from "../../clients/pulumiUrn";
 import { asObject } from "../../common/json";
 import { readNodes } from "../../operations/rescue/archive";
 import { version } from "../../package.json";
-import { listDeployedServices } from "../../site/upgrade/deployed";
+import { listDeployedServices } from "../../site/deployed/resources";
 import { addArguments, addLines, readChoices } from "../support/keepingLines";
 import { Stack } from "./stack";
 
@@ -59,10 +59,10 @@ class ReleasedSite {
         writeFileSync(join(stacks, `${name}.json`), JSON.stringify({ version: 3, checkpoint }));
         // A preview refuses to restart masters or a single ZooKeeper that have lost their data.
         const servers = ["zookeeper", "mesosMaster"].flatMap((kind) => listDeployedServices(resources, kind));
-        const directories = Object.fromEntries(servers.flatMap((one) => Object.entries(asObject(one["directories"]))));
+        const directories = Object.fromEntries(servers.flatMap(({ resource }) => Object.entries(asObject(resource.inputs?.["directories"]))));
         for (const { host } of servers)
             writeFileSync(
-                join(hosts, `${host as string}.json`),
+                join(hosts, `${host}.json`),
                 JSON.stringify({ files: {}, directories, units: {}, packages: [], users: [] }),
             );
     }

@@ -1,12 +1,11 @@
 /** What the state says about campaigns, including those that are being removed. */
-import * as z from "zod";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { type Issue, makeIssue } from "../../common/issue";
+import { listDeployedServices, readDeployedFile, readDeployedFiles } from "../../site/deployed/resources";
 import { formatPath } from "../../site/fieldPath";
 import type { HostPort } from "../../site/ports";
 import type { SiteConfig } from "../../site/schema";
 import type { ChangedDefault, Upgrade } from "../../site/upgrade/changedDefault";
-import { listDeployedServices, readDeployedFile, readDeployedFiles } from "../../site/upgrade/deployed";
 import { frameworkPaths } from "../../site/workloads/frameworkHosts";
 import workQueueProgram from "../workQueue/program.json";
 import { describeWorkerEnvironment, type EnvironmentConfig } from "../workQueue/program/workerEnvironment";
@@ -14,12 +13,6 @@ import { campaignPaths } from "./paths";
 import { campaignDir, campaignProjectName, listCampaigns } from "./plan";
 import { areSameWorkers } from "./program/identity";
 import type { Campaign } from "./program/settings";
-
-const serviceSchema = z.object({
-    host: z.string(),
-    rollout: z.object({ tier: z.string() }),
-    service: z.object({ port: z.number() }),
-});
 
 /** @returns undefined if a refresh has found the file damaged */
 function parseFile(text = ""): unknown {
@@ -42,8 +35,9 @@ interface DeployedCampaign {
 }
 
 export const listDeployed = (resources: readonly RecordedResource[]): DeployedCampaign[] =>
-    listDeployedServices(resources, "campaign").map((inputs) => {
-        const { host, rollout, service } = serviceSchema.parse(inputs);
+    listDeployedServices(resources, "campaign").flatMap((deployed) => {
+        const { host, rollout, service, resource } = deployed;
+        if (!("port" in service)) return [];
         const [kind = "", name = ""] = rollout.tier.split("/");
         const paths = campaignPaths(`${kind}-${name}`);
         return {
@@ -51,8 +45,8 @@ export const listDeployed = (resources: readonly RecordedResource[]): DeployedCa
             name,
             host,
             statusPort: service.port,
-            hasSitePassword: JSON.stringify(inputs).includes(paths.password),
-            settings: parseFile(readDeployedFile(inputs, paths.settings)) ?? {},
+            hasSitePassword: JSON.stringify(resource.inputs).includes(paths.password),
+            settings: parseFile(readDeployedFile(deployed, paths.settings)) ?? {},
         };
     });
 

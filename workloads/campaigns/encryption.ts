@@ -1,10 +1,9 @@
 /** What campaigns send in plain text, and what keeps their credentials out of that. */
-import { asObject } from "../../common/json";
 import type { Report } from "../../site/checks/report";
+import { listDeployedServices } from "../../site/deployed/resources";
 import { formatPath } from "../../site/fieldPath";
 import type { SiteConfig } from "../../site/schema";
 import type { Finder } from "../../site/upgrade/changedDefault";
-import { listDeployedServices } from "../../site/upgrade/deployed";
 import type { PlainSecret } from "../../site/workloads/needs";
 import { hasOnlyOwnAgents } from "../workQueue/agentFiles";
 import { listDeployed } from "./deployed";
@@ -53,7 +52,7 @@ export const findChangedEncryption: Finder = ({ site, resources }) => {
                 kind === campaign.kind && name === campaign.name && settings["tls"] !== chooseTls(site, campaign),
         ),
     );
-    const isPlain = listDeployedServices(resources, "mesosMaster").some(({ service }) => !asObject(service)["tlsMode"]);
+    const isPlain = listDeployedServices(resources, "mesosMaster").some(({ service }) => !("tlsMode" in service && service.tlsMode));
     if (changed.length === 0 || !isPlain || site.masters.tls?.mode !== "offered") return [];
     const names = changed.map(({ kind, name }) => campaignProjectName(kind, name)).join(", ");
     return [

@@ -1,7 +1,6 @@
 /** Dangers for virtual machines, volumes, secrets, apps and capacity. */
 import { nameOf } from "../../../clients/pulumiUrn";
 import { groupBy } from "../../../common/groupBy";
-import { asObject } from "../../../common/json";
 import { formatCount, formatNames, toGiB } from "../../../common/wording";
 import { findRollback } from "../../../provider/rolledBack";
 import { splitRecorded } from "../../../provider/unfinishedReason";
@@ -24,8 +23,8 @@ export function unfinishedDangers({ preview }: Changes): Danger[] {
         const [error] = before?.initErrors ?? [];
         if (error === undefined) return [];
         // Resources of other plugins have only the engine's record.
-        const { reason = error.split("\n")[0] ?? "" } = splitRecorded(asObject(before?.outputs));
-        return [{ name, reason, isRolledBack: findRollback(asObject(before?.outputs)) !== undefined, paths }];
+        const { reason = error.split("\n")[0] ?? "" } = splitRecorded(before?.outputs ?? {});
+        return [{ name, reason, isRolledBack: findRollback(before?.outputs) !== undefined, paths }];
     });
     return Array.from(
         groupBy(unfinished, ({ reason }) => reason),

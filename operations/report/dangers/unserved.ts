@@ -1,10 +1,11 @@
 /** Ports and host names that the stack's load balancers serve now, and would no longer serve. */
+import * as z from "zod";
 import { type BalancedPort, portLabel, readBalancerLabels } from "../../../definitions/balancer/labels";
 import { type LabelledApp, readLabelledApp } from "../../../definitions/balancer/ports";
-import { asObject, asString, UNKNOWN } from "../../../common/json";
+import { type Json, UNKNOWN } from "../../../common/json";
 import type { BalancerSettings } from "../../../programs/discovery/settings";
+import { isHidden, visible } from "../../../site/deployed/resources";
 import { followerPaths } from "../../../site/services/discovery/plan";
-import { secretText } from "../../../stack/preview/events";
 import type { Step } from "../../../stack/preview/steps";
 import { hostConfigType, knownInputs } from "../hostChanges";
 import { countInstances, definitionOf } from "../workChanges";
@@ -13,7 +14,7 @@ import type { Changes, Danger } from "./danger";
 type Side = "before" | "after";
 type Balancer = Pick<BalancerSettings, "group" | "httpPort" | "tls">;
 
-const isHidden = (value: unknown): boolean => value === secretText || value === UNKNOWN;
+
 
 /** @returns undefined for settings that are secret or not known yet */
 function readBalancer(step: Step, side: Side): Balancer | undefined {
@@ -35,13 +36,15 @@ function listBalancers(steps: readonly Step[], side: Side, assumed: readonly Bal
     return [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
 }
 
+const labelsSchema = visible(z.record(z.string(), z.custom<Json>()));
+
 /** A label whose value is hidden is taken to be as it was, or else to be absent. */
 function readApp(step: Step, side: Side): LabelledApp | undefined {
     if (step[side] === undefined) return undefined;
     const former = definitionOf(step, "before");
     const definition = definitionOf(step, side) ?? former ?? {};
-    const formerLabels = asObject(former?.["labels"]);
-    const labels = Object.entries(isHidden(definition["labels"]) ? formerLabels : asObject(definition["labels"]))
+    const formerLabels = labelsSchema.parse(former?.["labels"]) ?? {};
+    const labels = Object.entries(isHidden(definition["labels"]) ? formerLabels : (labelsSchema.parse(definition["labels"]) ?? {}))
         .map(([name, value]) => [name, isHidden(value) ? (formerLabels[name] ?? UNKNOWN) : value] as const)
         .filter(([, value]) => !isHidden(value));
     return readLabelledApp({ ...definition, labels: Object.fromEntries(labels) });
@@ -122,7 +125,7 @@ export function unservedDangers({ preview: { steps }, capacity }: Changes): Dang
         const successorOf = ({ index }: BalancedPort) => after.ports.find((one) => one.index === index);
         const lost = new Set(before.ports.flatMap((port) => addresses.listLost(port, successorOf(port))));
         if (lost.size === 0) return [];
-        const id = asString(definitionOf(step, "before")?.["id"]);
+        const id = String(definitionOf(step, "before")?.["id"]);
         const reasons = after.refusals.length === 0 ? "" : ` (${[...new Set(after.refusals)].join("; ")})`;
         return `the load balancers would no longer serve ${id} at ${[...lost].join(", ")}${reasons}`;
     });

@@ -6,9 +6,9 @@ import type { RecordedResource } from "../../../clients/pulumiState";
 import { parseConnection, stepVariables } from "../../../clients/setup/step";
 import { groupBy } from "../../../common/groupBy";
 import { asObject, asString, type Json, objectsIn } from "../../../common/json";
-import { listRecordedServices } from "../../../site/change/hostRename";
 import { FORMER_SERVICES, readFormerServices, toFormer } from "../../../site/deployed/formerServices";
 import { SECRETS_TYPE, selectSiteResources } from "../../../site/deployed/record";
+import { listRecordedServices } from "../../../site/deployed/resources";
 import { expandHosts } from "../../../site/plan/hosts";
 import { hasLeader, serviceKinds } from "../../../site/serviceKinds";
 import { removeResources } from "../../../stack/stateEdit";
@@ -88,7 +88,7 @@ function findLeftHosts(
 function withAbandoned(secrets: RecordedResource, forgotten: Resources): RecordedResource {
     const abandoned = listRecordedServices(forgotten)
         .filter(
-            (spec) => !("machine" in spec) && (hasLeader(spec.service.kind) || serviceKinds()[spec.service.kind].work),
+            (spec) => spec.machine === undefined && (hasLeader(spec.service.kind) || serviceKinds()[spec.service.kind].work),
         )
         .map((spec) => ({ ...toFormer(spec, Date.now()), isAbandoned: true }));
     if (abandoned.length === 0) return secrets;

@@ -1,6 +1,7 @@
 /** Predicts from the state which virtual machines a run replaces. */
 import type { RecordedResource } from "../../../clients/pulumiState";
 import { readMachines } from "../../deployed/machines";
+import { SERVICES } from "../../deployed/resources";
 import type { OpenStackPlan } from "../../plan/types";
 
 /**
@@ -15,8 +16,7 @@ export function findReplacedMachines(
     const recorded = readMachines(resources, plan);
     const planned = new Set(plan?.instances.map(({ host }) => host));
     const replaced = new Map<string, string>();
-    for (const { type, inputs: { host, machine } = {} } of resources) {
-        if (type !== "mesos:index:HostConfig" || typeof host !== "string") continue;
+    for (const { host, machine } of SERVICES.list(resources)) {
         if (machine === undefined && planned.has(host)) replaced.set(host, "it becomes a virtual machine");
         // After a refresh, a machine that was deleted in OpenStack has no instance, and nothing left to lose.
         const instance = machine === undefined ? undefined : recorded.get(host);

@@ -1,14 +1,14 @@
 /** The changes that can end persistent volumes, if there are any where they apply. docs/runbooks/storage.md lists them. */
+import * as z from "zod";
 import { stableText } from "../../../definitions/compare";
 import { classifyChange } from "../../../definitions/marathon/change";
 import { isResident } from "../../../definitions/marathon/defaults";
 import type { App } from "../../../definitions/marathon/normalizeApp";
 import { type PersistentVolume, volumesDirectory } from "../../../clients/mesos/volumes";
-import { asObject, asString, objectsIn } from "../../../common/json";
 import { agentPaths, masterPaths } from "../../plan/paths";
 import type { AgentService, SchedulerService } from "../../plan/types";
 import { classifyAgentUpdate, type ConfiguredAgent } from "../agentChange";
-import type { DeployedReservation, DeployedService, VolumeUse } from "./volumeUse";
+import type { DeployedReservation, VolumeService, VolumeUse } from "./volumeUse";
 
 /** Selects the volumes that have all of these values. */
 export interface VolumeScope extends Partial<Pick<PersistentVolume, "id" | "hostname" | "role" | "principal" | "app">> {
@@ -26,30 +26,30 @@ export interface VolumeRisk {
     readonly isProtected?: boolean;
 }
 
-const readFile = ({ files }: DeployedService, path: string): string => asString(files[path]?.content);
+const readFile = ({ files }: VolumeService, path: string): string => files[path]?.content ?? "";
 
 /** @returns undefined if the variable stays the same, or if a refresh has found one of the files missing */
-function compareVariable(before: DeployedService, after: DeployedService, path: string, name: string) {
+function compareVariable(before: VolumeService, after: VolumeService, path: string, name: string) {
     const pattern = new RegExp(`^${name}="?(.*?)"?$`, "m");
     const [from, to] = [before, after].map((service) => pattern.exec(readFile(service, path))?.[1]);
     return from === undefined || to === undefined || from === to ? undefined : { from, to };
 }
 
 /** The mount point of the data volume, if the agent's persistent volumes are on it. */
-function findVolumesMount({ service, mount }: DeployedService): string | undefined {
+function findVolumesMount({ service, mount }: VolumeService): string | undefined {
     const directory = `${volumesDirectory((service as AgentService).workDir)}/`;
     return mount !== undefined && directory.startsWith(mount.replace(/\/*$/, "/")) ? mount : undefined;
 }
 
 /** What decides about an agent's id. */
-const withFlagsOnly = (agent: DeployedService): ConfiguredAgent => ({
+const withFlagsOnly = (agent: VolumeService): ConfiguredAgent => ({
     service: agent.service,
     files: { [agentPaths.env]: { content: readFile(agent, agentPaths.env) } },
     packages: [],
 });
 
 /** @returns why a change of an agent's settings endangers its volumes; undefined if it does not */
-export function findAgentCause(before: DeployedService, after: DeployedService): string | undefined {
+export function findAgentCause(before: VolumeService, after: VolumeService): string | undefined {
     const agent = `the agent on ${before.host}`;
     if (findVolumesMount(before) !== findVolumesMount(after))
         return `the work directory of ${agent} moves to another disk`;
@@ -62,12 +62,12 @@ export function findAgentCause(before: DeployedService, after: DeployedService):
         : undefined;
 }
 
-const selectServices = ({ services }: VolumeUse, kind: DeployedService["service"]["kind"]): DeployedService[] =>
+const selectServices = ({ services }: VolumeUse, kind: VolumeService["service"]["kind"]): VolumeService[] =>
     services.filter(({ service }) => service.kind === kind);
 
 function findAgentRisks(before: VolumeUse, after: VolumeUse, replaced: ReadonlyMap<string, string>): VolumeRisk[] {
     const remaining = new Map(selectServices(after, "mesosAgent").map((agent) => [agent.host, agent]));
-    const findCause = (agent: DeployedService): string | undefined => {
+    const findCause = (agent: VolumeService): string | undefined => {
         const [next, reason] = [remaining.get(agent.host), replaced.get(agent.host)];
         if (next === undefined) return `the agent on ${agent.host} is removed`;
         return reason === undefined
@@ -115,23 +115,21 @@ function findMarathonRisks(before: VolumeUse, after: VolumeUse): VolumeRisk[] {
     return risks;
 }
 
+const entity = z.object({ type: z.string().optional(), values: z.array(z.string()).default([]) }).prefault({});
+const aclsSchema = z.object({ register_frameworks: z.array(z.object({ principals: entity, roles: entity })).default([]) });
+
 /** @returns the roles that each principal may register with; undefined if that is unknown or unlimited */
-function readRegistrationRights(deployment: VolumeUse): { principal: string; role: string }[] | undefined {
-    const [master] = selectServices(deployment, "mesosMaster");
-    const valuesOf = (entity: unknown): string[] => (asObject(entity)["values"] ?? []) as string[];
-    let acls: unknown;
+function readRegistrationRights(use: VolumeUse): { principal: string; role: string }[] | undefined {
+    const [master] = selectServices(use, "mesosMaster");
+    let rules;
     try {
-        acls = JSON.parse(master === undefined ? "" : readFile(master, masterPaths.acls));
+        rules = aclsSchema.parse(JSON.parse(master === undefined ? "" : readFile(master, masterPaths.acls))).register_frameworks;
     } catch {
         return undefined;
     }
-    const rules = objectsIn(asObject(acls)["register_frameworks"]);
-    if (
-        rules.some(({ principals, roles }) => [principals, roles].every((entity) => asObject(entity)["type"] === "ANY"))
-    )
-        return undefined;
+    if (rules.some(({ principals, roles }) => principals.type === "ANY" && roles.type === "ANY")) return undefined;
     return rules.flatMap(({ principals, roles }) =>
-        valuesOf(principals).flatMap((principal) => valuesOf(roles).map((role) => ({ principal, role }))),
+        principals.values.flatMap((principal) => roles.values.map((role) => ({ principal, role }))),
     );
 }
 

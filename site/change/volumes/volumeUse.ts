@@ -1,16 +1,18 @@
 /** The parts of a site that persistent volumes depend on, in one form for the state and for the program. */
+import * as z from "zod";
 import { instancesOf } from "../../../definitions/marathon/change";
 import { volumesOf } from "../../../definitions/marathon/defaults";
 import type { PersistentVolume } from "../../../clients/mesos/volumes";
 import type { RecordedResource } from "../../../clients/pulumiState";
-import { asNumber, asObject, asString, type JsonObject } from "../../../common/json";
+import { formatValue, type JsonObject } from "../../../common/json";
 import { isProgramWork } from "../../deployed/record";
+import { type DeployedService, RESERVATIONS, SERVICES, WORK } from "../../deployed/resources";
 import type { ReservationPlan } from "../../plan/reservations";
 import type { HostSpec } from "../../plan/types";
 
-export interface DeployedService extends Pick<HostSpec, "host" | "service" | "mount"> {
-    /** In the state, the content of a file with secrets is not a string. */
-    readonly files: Readonly<Record<string, { readonly content: unknown }>>;
+export interface VolumeService extends Pick<HostSpec, "host" | "service" | "mount"> {
+    /** In the state, a file with secrets has no content. */
+    readonly files: NonNullable<DeployedService["files"]>;
 }
 
 export interface DeployedItem {
@@ -23,13 +25,13 @@ export interface DeployedItem {
 
 export interface DeployedReservation
     extends Pick<ReservationPlan, "hostname" | "role">, Partial<Pick<ReservationPlan, "labels" | "volumes">> {
-    readonly operator?: { readonly principal: string };
+    readonly operator?: { readonly principal?: string };
     /** The engine refuses to delete it. */
     readonly isProtected?: boolean;
 }
 
 export interface VolumeUse {
-    readonly services: DeployedService[];
+    readonly services: VolumeService[];
     readonly items: DeployedItem[];
     readonly reservations: DeployedReservation[];
 }
@@ -38,21 +40,31 @@ export const emptyVolumeUse = (): VolumeUse => ({ services: [], items: [], reser
 
 /** Without the resources of a program that its site does not plan: nothing tells whether it still registers those. */
 export function readVolumeUse(resources: readonly RecordedResource[]): VolumeUse {
-    const use = emptyVolumeUse();
-    for (const resource of resources) {
-        const { urn, inputs = {}, protect: isProtected } = resource;
-        const isChild = /pulumi-mesos:\w+:\w+\$mesos:/.test(urn) && !isProgramWork(resource);
-        // A site gives this input to each app and pod with volumes.
-        const type = isChild || "volumeApps" in inputs ? /mesos:index:(\w+)::/.exec(urn)?.[1] : undefined;
-        const definition = asObject(inputs["definition"]);
-        const mount = asString(asObject(inputs["volume"])["mount"]) || undefined;
-        if (type === "HostConfig") use.services.push({ ...(inputs as unknown as DeployedService), mount });
-        else if (type === "MarathonApp") use.items.push({ kind: "app", definition, isProtected });
-        else if (type === "MarathonPod") use.items.push({ kind: "pod", definition, isProtected });
-        else if (type === "MesosReservation")
-            use.reservations.push({ ...(inputs as unknown as DeployedReservation), isProtected });
-    }
-    return use;
+    const planned = resources.filter(
+        (resource) =>
+            (/pulumi-mesos:\w+:\w+\$mesos:/.test(resource.urn) && !isProgramWork(resource)) ||
+            // A site gives this input to each app and pod with volumes.
+            resource.inputs?.["volumeApps"] !== undefined,
+    );
+    return {
+        services: SERVICES.list(planned).map(({ host, service, files = {}, volume }) => ({
+            host,
+            service,
+            files,
+            mount: volume?.mount,
+        })),
+        items: WORK.list(planned).flatMap(({ resource: { type, protect: isProtected }, definition }) =>
+            type.endsWith("Job") ? [] : { kind: type.endsWith("App") ? "app" : "pod", definition, isProtected },
+        ),
+        reservations: RESERVATIONS.list(planned).map(({ hostname, role, labels, volumes, operator, resource }) => ({
+            hostname,
+            role,
+            labels,
+            volumes,
+            operator,
+            isProtected: resource.protect,
+        })),
+    };
 }
 
 /** A volume that should exist. */
@@ -61,15 +73,18 @@ export interface ExpectedVolume extends PersistentVolume {
     readonly count: number;
 }
 
+const persistentSchema = z.object({ size: z.number() });
+
 export const listItemVolumes = (definition: JsonObject): ExpectedVolume[] =>
     volumesOf(definition)
         .filter(({ persistent }) => persistent !== undefined)
         .map(({ persistent, name, containerPath }) => ({
             id: "",
-            app: asString(definition["id"]),
-            role: asString(definition["role"]),
-            path: asString(name ?? containerPath),
-            sizeMiB: asNumber(asObject(persistent)["size"]),
+            app: formatValue(definition["id"]),
+            role: formatValue(definition["role"]),
+            path: formatValue(name ?? containerPath),
+            // A preview may not know it.
+            sizeMiB: persistentSchema.safeParse(persistent).data?.size ?? 0,
             count: Math.max(1, instancesOf(definition)),
         }));
 

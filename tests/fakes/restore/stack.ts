@@ -42,6 +42,7 @@ export class FakeStack {
             host,
             connection: { address: connection.address },
             service: { kind: service.kind, hostname: host },
+            rollout: { tier: spec.rollout.tier },
         };
         return {
             urn: urnOf(spec),

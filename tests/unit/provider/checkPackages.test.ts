@@ -10,6 +10,7 @@ import { InstallationSimulator } from "../../../provider/host/simulation";
 import { planSite, type SitePlan } from "../../../site";
 import { listServices } from "../../../site/plan/services";
 import { agentService, hostConfig, observation } from "../../fakes/host";
+import { serviceInputs } from "../../support/serviceInputs";
 import { changed, cloudSections, planOf, type Tree } from "../site/sites";
 
 const deploy = (changes: Tree, versions: Record<string, string> = {}): RecordedResource[] =>
@@ -64,7 +65,7 @@ test("a machine and its bastion are reached at their recorded addresses, with th
         privateKeyFile,
         jump: { host: "gate", address: "10.9.0.8", hostKeys: ["gate"], privateKeyFile },
     });
-    const inputs = { host: "bm7", machine: {}, connection: loginOf("/colleague/key") };
+    const inputs = serviceInputs({ host: "bm7", machine: {}, connection: loginOf("/colleague/key") });
     const recorded = [{ urn: "", type: "mesos:index:HostConfig", inputs }];
     const asked = list({ ...site, "ssh privateKeyFile": "/my/key" }, recorded).at(-1);
     expect(asked?.connection).toMatchObject(loginOf("/my/key"));

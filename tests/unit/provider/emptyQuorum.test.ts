@@ -14,6 +14,7 @@ import { isEstablished } from "../../../site/deployed/established";
 import type { SchedulerService, Service } from "../../../site/plan/types";
 import { agentService, hostConfig, masterService, observation, zookeeperService } from "../../fakes/host";
 import { forgetConsents, giveConsents } from "../../support/consents";
+import { serviceInputs } from "../../support/serviceInputs";
 
 afterEach(forgetConsents);
 
@@ -214,7 +215,7 @@ test("the state knows a quorum by its members or by its clients", () => {
         isEstablished(service, () => [
             {
                 type: "mesos:index:HostConfig",
-                inputs: { service: recorded },
+                inputs: serviceInputs({ service: recorded }),
                 outputs: { system },
             } as unknown as RecordedResource,
         ]);

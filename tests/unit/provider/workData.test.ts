@@ -8,6 +8,7 @@ import type { Context } from "../../../provider/resources/resource";
 import { workDataType } from "../../../provider/resources/workData";
 import type { Properties } from "../../../provider/wire";
 import { findDeployedHost, type WorkDataPlan } from "../../../site/plan/workData";
+import { serviceInputs } from "../../support/serviceInputs";
 
 interface Host {
     files?: string;
@@ -137,7 +138,7 @@ test.each(["ab", "ba"])("a move that has failed is taken back to the declared on
     const resources = hosts.split("").map((host) => ({
         type: "mesos:index:HostConfig",
         urn: `urn:pulumi:s::p::pulumi-mesos:workloads:Campaign$mesos:index:HostConfig::${host}`,
-        inputs: { host, connection: { address: host }, units: { [SERVICE.service.unit]: {} } },
+        inputs: serviceInputs({ host, connection: { address: host }, units: { [SERVICE.service.unit]: {} } }),
     }));
     const data = { ...SERVICE, spec: { host: "a" } } as unknown as WorkDataPlan;
     expect(findDeployedHost(data, resources)?.host).toBe("a");

@@ -1,7 +1,6 @@
 /** `backup.data`, `rehearsal`, and setup steps that a host has lost. */
 import { join } from "node:path";
 import { formatIssues } from "../../../common/issue";
-import type { JsonObject } from "../../../common/json";
 import { planSite, planSiteWork } from "../../../site";
 import { countReruns } from "../../../site/deployed/setupSteps";
 import { loadStack } from "../../../site/load";
@@ -111,12 +110,7 @@ test("only what a rehearsal starts must fit on its hosts", () => {
 });
 
 test("a setup step runs once for each loss, and not because an earlier version left no record", () => {
-    const service = (inputs: JsonObject) => ({
-        urn: "",
-        type: "",
-        inputs: { files: { a: {} }, ...inputs },
-        outputs: { system: "Debian" },
-    });
+    const service = (inputs: object) => ({ files: { a: {} }, ...inputs, outputs: { system: "Debian" } });
     const wiped = service({ files: {} });
     expect(countReruns([service({}), wiped], "cvmfs", 0)).toBe(0);
     expect([0, 1].map((recorded) => countReruns([wiped], "cvmfs", recorded))).toEqual([1, 1]);

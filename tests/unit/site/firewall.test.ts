@@ -5,6 +5,7 @@ import { SECRETS_TYPE } from "../../../site/deployed/record";
 import { formatOpenPorts, listOpenPorts } from "../../../site/openPorts";
 import { listServices } from "../../../site/plan/services";
 import { listKeptValues } from "../../../site/upgrade";
+import { serviceInputs } from "../../support/serviceInputs";
 import { changed, cloudSections, faultsOf, planOf, textOf, type Tree } from "./sites";
 
 const RULES = "/etc/pulumi-mesos/firewall-small.nft";
@@ -128,7 +129,7 @@ describe("a deployed site", () => {
     test("has its Metronome closed without a refusal", () => {
         const site = changed({ ...metronome, "firewall bareMetal": "open" });
         const files = { "/etc/pulumi-mesos/firewall.nft": { content: "elements = {\n0.0.0.0/0,\n}" } };
-        const rules = { urn: "::firewall-bm1", type: "mesos:index:HostConfig", inputs: { files } };
+        const rules = { urn: "::firewall-bm1", type: "mesos:index:HostConfig", inputs: serviceInputs({ files }) };
         expect(listChanges(site, [...deploy(site), rules])).toEqual([
             ["metronome.access.networks", ["0.0.0.0/0"], "applied"],
         ]);

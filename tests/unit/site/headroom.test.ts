@@ -7,18 +7,20 @@ import { UNKNOWN } from "../../../common/json";
 import { findDangers } from "../../../operations/report/dangers";
 import { capacityOf } from "../../../operations/report/capacity";
 import { checkHeadroom } from "../../../policy/rules";
-import { Headroom, type ResourceInputs } from "../../../site/deployed/headroom";
+import { Headroom } from "../../../site/deployed/headroom";
+import type { AnyResource } from "../../../site/deployed/resources";
 import { findGpuPolicy } from "../../../site/plan/gpuPolicy";
 import { readPreview } from "../../../stack/preview/steps";
 import { countRuns } from "../../support/searches";
+import { serviceInputs } from "../../support/serviceInputs";
 
-function agent(host: string, zone: string, type: string, cpus: number, more: object = {}): ResourceInputs {
+function agent(host: string, zone: string, type: string, cpus: number, more: object = {}): AnyResource {
     const resources = { cpus, memMiB: 16_000, diskMiB: 1000, ports: [[31_000, 32_000]], ...more };
     const service = { kind: "mesosAgent", pool: type, hostname: host, attributes: { type }, resources };
-    return { type: "mesos:index:HostConfig", inputs: { host, zone, service } };
+    return { type: "mesos:index:HostConfig", inputs: serviceInputs({ host, zone, service }) };
 }
 
-const app = (id: string, instances: number, cpus: number, more: object = {}): ResourceInputs => ({
+const app = (id: string, instances: number, cpus: number, more: object = {}): AnyResource => ({
     type: "mesos:index:MarathonApp",
     inputs: { definition: { id, instances, cpus, mem: 100, ...more } },
 });
@@ -31,7 +33,7 @@ const agents = [
 ];
 
 /** @param isNew whether this run creates the apps */
-function listDangers(apps: readonly ResourceInputs[], isNew = true): string[] {
+function listDangers(apps: readonly AnyResource[], isNew = true): string[] {
     const events = [...agents, ...apps].map(({ type, inputs }, index) => {
         const state = { type, urn: `urn:pulumi:s::p::${type}::r${index}`, inputs };
         const isCreated = isNew && index >= agents.length;

@@ -8,6 +8,7 @@ import { findReplacedMachines } from "../../../site/change/volumes/machines";
 import { findVolumeRisks } from "../../../site/change/volumes/risks";
 import { listServices } from "../../../site/plan/services";
 import { appWithVolume, resourcesWithVolume, volumeResource } from "../../fakes/volumes";
+import { serviceInputs } from "../../support/serviceInputs";
 import { changed, cloudSections, planOf, type Tree } from "./sites";
 
 const planWith = (changes: Tree) =>
@@ -162,7 +163,7 @@ describe("a virtual machine", () => {
         const state = [
             record("mesos:index:Lookup", "site:image-i", { kind: "image", alias: "i", generation, found }),
             record("openstack:compute/instance:Instance", "site:db1-instance", { metadata }),
-            record("mesos:index:HostConfig", "agent-db1", { host: "db1", machine: { instance: "1" } }),
+            record("mesos:index:HostConfig", "agent-db1", serviceInputs({ host: "db1", machine: { instance: "1" } })),
         ];
         expect(findReplacedMachines(state, planWith({ ...cloud, ...changes }).openstack, failed).get("db1")).toBe(
             reason,

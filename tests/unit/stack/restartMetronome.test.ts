@@ -16,7 +16,7 @@ const listResources = (port: number) =>
         inputs: {
             host: name,
             connection: { address },
-            rollout: { healthTimeoutSec: 60 },
+            rollout: { tier: "metronome", healthTimeoutSec: 60 },
             service: { kind: "metronome", port, members },
         },
     })) as RecordedResource[];

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { ExcerptStack } from "../../../stack/excerptStack";
 import { readStackSecrets } from "../../../stack/stackSecrets";
 import { startScript } from "../../support/engineScript";
+import { serviceInputs } from "../../support/serviceInputs";
 import { changed, planOf } from "../site/sites";
 
 const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-secrets-"));
@@ -59,7 +60,7 @@ test.each([
             type: "pulumi:pulumi:Stack",
             outputs: { operator: asSecret(operator), authorities: "PEM" },
         },
-        { urn: "urn:pulumi:lab::p::t::w1", type: "mesos:index:HostConfig", inputs: { files } },
+        { urn: "urn:pulumi:lab::p::t::w1", type: "mesos:index:HostConfig", inputs: serviceInputs({ files }) },
     );
     expect(await readStackSecrets(plan, openStack(state))).toMatchObject({ agentsShareLogin });
 });

@@ -18,6 +18,7 @@ import { openSiteStore } from "../../../../operations/rescue/siteStore";
 import { backUpDeployed } from "../../../../operations/backup/stateBackup";
 import type { SiteStack } from "../../../../stack/siteStack";
 import { servicesWith } from "../../../fakes/services";
+import { serviceInputs } from "../../../support/serviceInputs";
 
 function mockOnly(path: string, ...names: string[]): object {
     const actual = jest.requireActual<object>(`../../../../operations/rescue/${path}`);
@@ -281,7 +282,7 @@ describe("a checkout that names hosts which were given up", () => {
     };
 
     test("is refused by the state", async () => {
-        const inputs = { host: "m2", connection: { address: "new" } };
+        const inputs = serviceInputs({ host: "m2", connection: { address: "new" } });
         const resources = [{ urn: "pulumi-mesos:mesos:Masters$m2", type: "mesos:index:HostConfig", inputs }];
         jest.spyOn(stack, "exportState").mockResolvedValue({
             resources,

@@ -5,6 +5,7 @@ import { isDrained, planRollout } from "../../../../operations/report/rollout";
 import { classifyAgentChange } from "../../../../site/change/agentChange";
 import type { Preview, Step } from "../../../../stack/preview/steps";
 import { agentService, masterService, zookeeperService } from "../../../fakes/host";
+import { serviceInputs } from "../../../support/serviceInputs";
 
 type Mode = "offered" | "required" | undefined;
 const withMode = <T extends object>(service: T, tlsMode: Mode): T => ({
@@ -29,6 +30,8 @@ const agent = (host: string, from: Mode, to: Mode): HostChange => ({
     protect: false,
 });
 
+const stateOf = (service: object) => ({ type: "mesos:index:HostConfig", inputs: serviceInputs({ service }) });
+
 const master = (name: string, from: Mode, to: Mode): Step =>
     ({
         change: "update",
@@ -39,8 +42,8 @@ const master = (name: string, from: Mode, to: Mode): Step =>
         replacing: [],
         messages: [],
         facts: [],
-        before: { inputs: { service: withMode(masterService, from) } },
-        after: { inputs: { service: withMode(masterService, to) } },
+        before: stateOf(withMode(masterService, from)),
+        after: stateOf(withMode(masterService, to)),
     }) as unknown as Step;
 
 function dangersFor(from: Mode, to: Mode, more: Partial<HostChange> = {}, logged: object[] = []): string[] {
@@ -108,8 +111,8 @@ test.each<[string | undefined, string | undefined, RegExp]>([
         const service = (tlsMode: string | undefined) => ({ ...zookeeperService, ...(tlsMode && { tlsMode }) });
         return {
             ...master(name, undefined, undefined),
-            before: { inputs: { service: service(from) } },
-            after: { inputs: { service: service(to) } },
+            before: stateOf(service(from)),
+            after: stateOf(service(to)),
         } as unknown as Step;
     };
     const preview = { steps: ["m1", "m2", "m3"].map(member), errors: [], facts: [], violations: [], failed: false };

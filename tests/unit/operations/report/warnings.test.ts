@@ -1,5 +1,6 @@
 /** What the screen above the question says of warnings, and of ports that are no longer served. */
 import { renderText } from "../../../../cli/reportText";
+import { secretText } from "../../../../clients/pulumiState";
 import { formatIssues, type Issue } from "../../../../common/issue";
 import { UNKNOWN } from "../../../../common/json";
 import { findFailures } from "../../../../operations/report/policy";
@@ -7,7 +8,7 @@ import { createReport, type ChangeReport } from "../../../../operations/report/r
 import { renderMarkdown, renderShortPage } from "../../../../operations/report/reportPage";
 import { encodeFact } from "../../../../provider/facts";
 import { planSite } from "../../../../site";
-import { type EngineEvent, secretText } from "../../../../stack/preview/events";
+import type { EngineEvent } from "../../../../stack/preview/events";
 import { describeRefreshErrors } from "../../../../stack/preview/refreshErrors";
 import { readPreview } from "../../../../stack/preview/steps";
 import { changed } from "../../site/sites";

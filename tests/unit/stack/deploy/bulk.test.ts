@@ -3,13 +3,14 @@ import { UNKNOWN } from "../../../../common/json";
 import { INTENDED } from "../../../../provider/intended";
 import { isLargeSite, LARGE_STACK_APPS, markResources, planWrites } from "../../../../stack/deploy/bulk";
 import type { Step } from "../../../../stack/preview/steps";
+import { serviceInputs } from "../../../support/serviceInputs";
 
 const record = (tier: string, host: string, kind = "mesosAgent"): RecordedResource => ({
     urn: `urn:pulumi:s::p::mesos:index:HostConfig::${tier}-${host}`,
     type: "mesos:index:HostConfig",
     id: `${tier}/${host}`,
     custom: true,
-    inputs: { host, service: { kind }, files: { "/flags": {} }, units: {} },
+    inputs: serviceInputs({ host, service: { kind }, files: { "/flags": {} }, units: {} }),
 });
 
 const update = (after: RecordedResource, more?: Partial<Step>): Step => ({
@@ -50,8 +51,8 @@ test.each([
     ["a deletion", update(other, { change: "delete", after: undefined })],
     ["a master", update(master)],
     ["an attribute", update(other, { paths: ["service.attributes.rack"] })],
-    ["an additional file", update({ ...other, inputs: { files: { "/flags": {}, "/new": {} } } })],
-    ["an additional unit", update({ ...other, inputs: { units: { "new.service": {} } } })],
+    ["an additional file", update({ ...other, inputs: { ...other.inputs, files: { "/flags": {}, "/new": {} } } })],
+    ["an additional unit", update({ ...other, inputs: { ...other.inputs, units: { "new.service": {} } } })],
     ["a file and a setting", update(other, { paths: ["files", "service.files"] })],
     ["an update without inputs", update(master, { after: undefined })],
 ])("%s has every step written", (_, step) => {

@@ -14,6 +14,7 @@ import { DEPLOYMENT_SEC } from "../../../../stack/engine/stackCommands";
 import { askLine, isInTerminal } from "../../../../stack/passphrase";
 import type { EngineEvent } from "../../../../stack/preview/events";
 import { runsPackageProgram } from "../../../../stack/program/packageProgram";
+import { serviceInputs } from "../../../support/serviceInputs";
 import { appOf, begin, captureOutput, contextIn, LOCKED, resourceOf, scriptEngine } from "./engine";
 
 jest.mock("../../../../stack/passphrase");
@@ -26,10 +27,12 @@ const EVENT_LOG = "--event-log=/dev/fd/3";
 const agents = Array.from({ length: 100 }, (_, index) =>
     resourceOf("mesos:index:HostConfig", `w${index}`, {
         id: `pool/w${index}`,
-        inputs: { host: `w${index}`, service: { kind: "mesosAgent" } },
+        inputs: serviceInputs({ host: `w${index}`, service: { kind: "mesosAgent" } }),
     }),
 );
-const metadataOf = (op: string, { urn, type }: RecordedResource) => ({ metadata: { op, urn, type } });
+const metadataOf = (op: string, resource: RecordedResource) => ({
+    metadata: { op, urn: resource.urn, type: resource.type, new: resource },
+});
 const step = (op: string, resource: RecordedResource): EngineEvent => ({ resourcePreEvent: metadataOf(op, resource) });
 const done = (op: string, resource: RecordedResource): EngineEvent => ({ resOutputsEvent: metadataOf(op, resource) });
 const { isTTY } = process.stdout;

@@ -5,6 +5,7 @@ import { fileURLToPath } from "node:url";
 import { withPending } from "../../../../provider/pending";
 import { findExcerpt, LARGE_STATE_BYTES } from "../../../../stack/engine/stateExcerpt";
 import { ExcerptStack } from "../../../../stack/excerptStack";
+import { serviceInputs } from "../../../support/serviceInputs";
 
 const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-excerpt-"));
 const place = join(".pulumi", "stacks", "site", "big.json");
@@ -15,7 +16,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const service = (urn: string, kind: string, tier: string, outputs = {}): object => ({
     urn,
     type: "mesos:index:HostConfig",
-    inputs: { service: { kind }, rollout: { tier } },
+    inputs: serviceInputs({ service: { kind }, rollout: { tier } }),
     outputs,
 });
 const format = (resources: readonly object[]): string => JSON.stringify({ checkpoint: { latest: { resources } } });

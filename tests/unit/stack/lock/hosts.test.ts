@@ -6,6 +6,7 @@ import type { RecordedResource } from "../../../../clients/pulumiState";
 import { preparePulumi } from "../../../../stack/engine/run";
 import { findLockHosts } from "../../../../stack/lock/hosts";
 import { PulumiStack } from "../../../../stack/pulumiStack";
+import { serviceInputs } from "../../../support/serviceInputs";
 import { elasticSite } from "../../site/elasticSite";
 import { changed, smallSite, type Tree } from "../../site/sites";
 
@@ -38,7 +39,7 @@ async function find(site: Tree | undefined, state: RecordedResource[] | Error, p
 const service = (host: string, kind = "mesosAgent", more = {}, type = "mesos:index:HostConfig"): RecordedResource => ({
     urn: host,
     type,
-    inputs: { host, service: { kind }, connection: { address: host }, ...more },
+    inputs: serviceInputs({ host, service: { kind }, connection: { address: host }, ...more }),
 });
 const machine = (host: string): RecordedResource => ({
     ...service(host, "", {}, "mesos:index:Machine"),

@@ -16,6 +16,7 @@ import { readConfig } from "../../../../workloads/analysis/program/settings";
 import { listMissingDaskWorkers } from "../../../../workloads/analysis/status";
 import { listKeptValues, withKeptValues } from "../../../../site/upgrade";
 import { decide } from "../../../support/keepingLines";
+import { serviceInputs } from "../../../support/serviceInputs";
 import { changed, faultsOf, planOf, textOf, type Tree } from "../../site/sites";
 
 const text = readFileSync(join(__dirname, "../../../../tests/sites/Pulumi.analysis.yaml"), "utf8");
@@ -198,7 +199,7 @@ describe("TLS of JupyterLab", () => {
     test("another use for port 443 is an error, except for a restore of a site that is deployed without it", () => {
         const site = example({ ...unset, "loadBalancer healthPort": 443 });
         expect(faultsOf(site)).toMatchObject([{ code: "PORT_CLASH" }]);
-        const balancer = { urn: "", type: "mesos:index:HostConfig", inputs: { service: { kind: "loadBalancer" } } };
+        const balancer = { urn: "", type: "mesos:index:HostConfig", inputs: serviceInputs({ service: { kind: "loadBalancer" } }) };
         expect(faultsOf(withKeptValues(site, listKeptValues(site, [...deployed(false), balancer])) as Tree)).toEqual(
             [],
         );

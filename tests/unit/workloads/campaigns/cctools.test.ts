@@ -4,6 +4,7 @@ import { listServices } from "../../../../site/plan/services";
 import { checkMixedVersions } from "../../../../workloads/campaigns/mixedVersions";
 import { readConfig } from "../../../../workloads/workQueue/program/settings";
 import { chooseWorkerProgram } from "../../../../workloads/workQueue/program/workerProgram";
+import { serviceInputs } from "../../../support/serviceInputs";
 import { planOf, textOf, type Tree } from "../../site/sites";
 import { campaignWith, pass1, planWith, settingsOf, siteWith } from "./sites";
 
@@ -37,7 +38,7 @@ describe("a preview", () => {
     const recorded = Object.entries(versions).map(([host, version]) => ({
         urn: host,
         type: "mesos:index:HostConfig",
-        inputs: { host },
+        inputs: serviceInputs({ host }),
         outputs: { packages: { "coop-computing-tools": version } },
     }));
     const software = new DeployedPackages(recorded, { worker03: "Debian GNU/Linux 12 (bookworm)" });
