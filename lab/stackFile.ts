@@ -70,7 +70,9 @@ export class LabStackFile {
     public has(part: string): boolean {
         const hasFields = (present: unknown, wanted: unknown): boolean =>
             !isObject(wanted) ||
-            Object.entries(wanted).every(([key, value]) => isObject(present) && key in present && hasFields(present[key], value));
+            Object.entries(wanted).every(
+                ([key, value]) => isObject(present) && key in present && hasFields(present[key], value),
+            );
         return hasFields(this.declaration, parseDocument(part).toJS());
     }
 }

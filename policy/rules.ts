@@ -29,7 +29,8 @@ export interface Violation {
 const QUORUM_KINDS = ["zookeeper", "mesosMaster"];
 
 /** The readers take the properties as `inputs`. */
-const withInputs = (all: readonly DeclaredResource[]) => all.map((resource) => ({ ...resource, inputs: resource.props }));
+const withInputs = (all: readonly DeclaredResource[]) =>
+    all.map((resource) => ({ ...resource, inputs: resource.props }));
 const listServices = (all: readonly DeclaredResource[]) => SERVICES.list(withInputs(all));
 const findDefinitions = (all: readonly DeclaredResource[]): DeclaredResource[] =>
     all.filter(({ type }) => /^mesos:index:(MarathonApp|MarathonPod|MetronomeJob)$/.test(type));
@@ -102,7 +103,9 @@ export function checkAuthentication(all: readonly DeclaredResource[]): Violation
         const off = (authenticationFlags[host.service.kind] ?? []).filter((flag) => flags.get(flag) !== "true");
         if (flags.size === 0 || off.length === 0) return [];
         const verb = off.length === 1 ? "is" : "are";
-        return [createViolation(host.resource, `${off.join(", ")} ${verb} off: anyone who reaches the port may use it`)];
+        return [
+            createViolation(host.resource, `${off.join(", ")} ${verb} off: anyone who reaches the port may use it`),
+        ];
     });
 }
 

@@ -14,7 +14,10 @@ const FIELDS = {
     masters: server,
     marathon: z.object({ existing: z.unknown().optional(), handOver: names.optional() }),
     openstack: z.object({
-        projects: z.record(z.string(), z.object({ cloud: z.string(), authUrl: z.string(), region: z.string() }).partial()),
+        projects: z.record(
+            z.string(),
+            z.object({ cloud: z.string(), authUrl: z.string(), region: z.string() }).partial(),
+        ),
     }),
 };
 

@@ -55,8 +55,9 @@ export const tidyItem = (kind: "app" | "pod", live: JsonObject, facts: MarathonF
 /** @param live with its schedules */
 export function tidyJob(live: JsonObject): Tidied {
     const job = tidy(omitKeys(live, "schedules"), (definition) => inspectJob(definition));
-    const schedules = [live["schedules"]].flat().filter(isObject).map(
-        (schedule) => tidy(schedule, (one) => ({ normal: normalizeSchedule(one), findings: [] })).definition,
-    );
+    const schedules = [live["schedules"]]
+        .flat()
+        .filter(isObject)
+        .map((schedule) => tidy(schedule, (one) => ({ normal: normalizeSchedule(one), findings: [] })).definition);
     return schedules.length === 0 ? job : { ...job, definition: { ...job.definition, schedules } };
 }

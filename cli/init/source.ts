@@ -33,7 +33,9 @@ function readSource(owner: string, installed: string): string {
     const lockFile = resolve(owner, "node_modules", ".package-lock.json");
     const lock = existsSync(lockFile) ? lockSchema.safeParse(readJsonFile(lockFile)).data : undefined;
     const { dependencies, devDependencies } = readManifest(owner);
-    return lock?.packages[relative(owner, installed)]?.resolved ?? dependencies?.[NAME] ?? devDependencies?.[NAME] ?? "";
+    return (
+        lock?.packages[relative(owner, installed)]?.resolved ?? dependencies?.[NAME] ?? devDependencies?.[NAME] ?? ""
+    );
 }
 
 /** package.json will be committed. SSH needs its user name; over HTTP that may be a token. */

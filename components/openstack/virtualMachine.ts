@@ -137,11 +137,17 @@ export class VirtualMachine implements IHost {
     private warnOfIgnoredChanges(): void {
         const { plan, project, cluster } = this.args;
         const { host, failureDomain, dataVolume } = plan;
-        const compare = (part: string, key: "availabilityZone" | "volumeType", declared: string | undefined, title: string, fix: string): void => {
+        const compare = (
+            part: string,
+            key: "availabilityZone" | "volumeType",
+            declared: string | undefined,
+            title: string,
+            fix: string,
+        ): void => {
             if (this.mayMove(part)) return;
             const recorded = PLACED_PARTS.read(project.findRecorded(`${host}-${part}`));
             const deployed = recorded?.outputs[key];
-            if (declared !== undefined && deployed && declared !== deployed && declared !== recorded?.[key])
+            if (declared !== undefined && deployed && declared !== deployed && declared !== recorded[key])
                 void pulumi.log.warn(
                     `${host}: ${title} stays ${deployed}, although ${declared} is declared\n  fix: ${fix}`,
                 );

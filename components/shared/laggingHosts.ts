@@ -25,7 +25,8 @@ export function findLaggingHosts(plan: SitePlan, recorded: readonly RecordedReso
     const hosts = new Set<string>();
     for (const deployed of SERVICES.list(recorded.map(asApplied))) {
         const planned = services.get(keyOf(deployed));
-        if (planned !== undefined && planned.offline !== true && isLagging(planned, deployed, trusted)) hosts.add(planned.host);
+        if (planned !== undefined && planned.offline !== true && isLagging(planned, deployed, trusted))
+            hosts.add(planned.host);
     }
     return [...hosts].sort();
 }

@@ -66,7 +66,9 @@ export function connectBeforeRun(
     return ({ host, connection }) => {
         if (!machines.has(host) && !machines.has(connection.jump?.host ?? "")) return connection;
         const known = deployed.get(host)?.[0].connection;
-        return known === undefined || replaced.has(host) ? undefined : completeConnection(host, connection, known, machines);
+        return known === undefined || replaced.has(host)
+            ? undefined
+            : completeConnection(host, connection, known, machines);
     };
 }
 

@@ -43,7 +43,8 @@ function readGenerated({ recorded, owner }: GuardedRun): Map<string, string> | u
     const scope = findScope(owner);
     const values = new Map<string, string>();
     const own = selectResources(scope, state);
-    for (const { resource, outputs } of GENERATED_SECRETS.list(own)) values.set(localName(resource), outputs.value ?? "");
+    for (const { resource, outputs } of GENERATED_SECRETS.list(own))
+        values.set(localName(resource), outputs.value ?? "");
     for (const { resource, outputs } of CERTIFICATES.list(own))
         values.set(privateKeySecret(localName(resource)), outputs.key ?? "");
     for (const [server, adopted] of Object.entries(readAdoptedCertificates(scope?.name)))

@@ -196,7 +196,10 @@ export class SiteWork implements ProgramResources {
         const [written, declaration] = [readDefinition(inputs), this.readDeclaration()];
         const id = absoluteId(formatValue(written["id"]));
         const isHandedOver = peekField(declaration, "marathon")?.handOver?.includes(id) || undefined;
-        const consents = { cluster: peekField(declaration, "cluster") ?? "", confirm: peekField(declaration, "confirm") };
+        const consents = {
+            cluster: peekField(declaration, "cluster") ?? "",
+            confirm: peekField(declaration, "confirm"),
+        };
         return itemOptions({ id, definition: written, isHandedOver }, consents);
     }
 

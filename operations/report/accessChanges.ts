@@ -2,7 +2,7 @@
 import { groupBy } from "../../common/groupBy";
 import { formatValue, UNKNOWN } from "../../common/json";
 import { compareNames, sortNames } from "../../common/wording";
-import { TEAM_KEYS } from "../../site/deployed/resources";
+import { SECURITY_RULES, TEAM_KEYS } from "../../site/deployed/resources";
 import type { ResourceState } from "../../stack/preview/events";
 import type { Step } from "../../stack/preview/steps";
 
@@ -27,13 +27,13 @@ interface Rule {
 }
 
 /** The ids of groups are unknown before they exist, but the rule's name contains the names: `one-prod-masters-5050-from-prod-agents`. */
-function parseRule(name: string, { inputs = {} }: ResourceState): Rule {
-    const { protocol, portRangeMin: low = 0, portRangeMax: high = 0 } = inputs;
-    const ports = low === high ? String(low) : `${String(low)}-${String(high)}`;
+function parseRule(name: string, state: ResourceState): Rule {
+    const { protocol = "any", portRangeMin: low = 0, portRangeMax: high = 0 } = SECURITY_RULES.read(state) ?? {};
+    const ports = low === high ? String(low) : `${low}-${high}`;
     const isTcp = protocol === "tcp";
-    const [group = name, source = "anywhere"] = name.split(`-${isTcp ? "" : `${String(protocol)}-`}${ports}-from-`);
+    const [group = name, source = "anywhere"] = name.split(`-${isTcp ? "" : `${protocol}-`}${ports}-from-`);
     if (protocol === "vrrp") return { group, service: "VRRP", source };
-    return { group, service: isTcp ? ports : `${ports}/${String(protocol)}`, source };
+    return { group, service: isTcp ? ports : `${ports}/${protocol}`, source };
 }
 
 /** `22, 5050 from 10.254.0.0/16, prod-agents`: sources with the same services share a text. */

@@ -1,6 +1,7 @@
 /** Ports that the stack file may leave open. Each is chosen once and recorded, so that a new neighbor never moves it. */
 import { createHash } from "node:crypto";
 import type { RecordedResource } from "../../clients/pulumiState";
+import { groupBy } from "../../common/groupBy";
 import { includesNumber, type NumberRange, parseRange } from "../../common/ranges";
 import { hostUses, poolOf } from "../checks/hostUses";
 import { formatPath } from "../fieldPath";
@@ -42,13 +43,17 @@ function listUsedPorts(site: SiteConfig, use: HostUse): NumberRange[] {
     );
 }
 
-/** They start at a place that follows from the name, so a site without its state mostly gets the same ports. */
-function* listCandidates(path: string): Generator<number> {
+/** The search starts at a place that follows from the name, so a site without its state mostly gets the same ports. */
+function findCandidate(path: string, isFree: (port: number) => boolean): number | undefined {
     const start = createHash("sha256").update(path).digest().readUInt32BE();
     for (const [first, last] of [FIRST_CHOICE, SECOND_CHOICE]) {
         const count = last - first + 1;
-        for (let step = 0; step < count; step++) yield first + ((start + step) % count);
+        for (let step = 0; step < count; step++) {
+            const port = first + ((start + step) % count);
+            if (isFree(port)) return port;
+        }
     }
+    return undefined;
 }
 
 /**
@@ -67,16 +72,23 @@ export function choosePorts(site: SiteConfig, choices: Choices, resources: reado
         // Up to version 1.3, the preferred port was the default, and nothing recorded it.
         return recorded.find(isOwn) ?? deployed.find((one) => isOwn(one) && one.port === preferred) ?? [];
     });
-    const unassigned = open.filter(({ path }) => chosen.every((one) => one.path !== path));
+    const assigned = new Set(chosen.map(({ path }) => path));
+    const unassigned = open.filter(({ path }) => !assigned.has(path));
     const uses = unassigned.length === 0 ? [] : hostUses(declared);
-    for (const { path, host, port: preferred } of unassigned) {
+    for (const [host, ports] of groupBy(unassigned, (port) => port.host)) {
         const used = uses.filter((use) => use.host === host).flatMap((use) => listUsedPorts(site, use));
         // A service that is being removed stops only after the new ones have started.
-        const others = [...chosen, ...deployed].filter((one) => one.host === host && one.path !== path);
-        const isFree = (port: number): boolean =>
-            !includesNumber(used, port) && others.every((one) => one.port !== port);
-        const earlier = recorded.filter((one) => one.path === path).map(({ port }) => port);
-        chosen.push({ path, host, port: [...earlier, preferred, ...listCandidates(path)].find(isFree) ?? preferred });
+        const holders = new Map<number, string[]>();
+        const hold = ({ path, port }: HostPort): void => void holders.set(port, [...(holders.get(port) ?? []), path]);
+        [...chosen, ...deployed].filter((one) => one.host === host).forEach(hold);
+        for (const { path, port: preferred } of ports) {
+            const isFree = (port: number): boolean =>
+                (holders.get(port) ?? []).every((holder) => holder === path) && !includesNumber(used, port);
+            const earlier = recorded.filter((one) => one.path === path).map(({ port }) => port);
+            const port = [...earlier, preferred].find(isFree) ?? findCandidate(path, isFree) ?? preferred;
+            chosen.push({ path, host, port });
+            hold({ path, host, port });
+        }
     }
     for (const port of chosen) choices.set(toRecord(port), true);
     return { ...site, chosenPorts: Object.fromEntries(chosen.map(({ path, port }) => [path, port])) };

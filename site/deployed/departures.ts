@@ -11,7 +11,8 @@ export const DEPARTURES = "departures";
 export type Departures = Readonly<Record<string, string>>;
 
 /** An agent under another host's name stays. */
-const identify = ({ host, service }: PlacedService): string => (service.kind === "mesosAgent" ? service.hostname : host);
+const identify = ({ host, service }: PlacedService): string =>
+    service.kind === "mesosAgent" ? service.hostname : host;
 
 /** Leaves out those that cannot be reached. @param planned all services of this kind */
 export function findLeaving(

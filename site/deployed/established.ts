@@ -21,6 +21,10 @@ export function isEstablished(service: Service, readResources: () => readonly Re
         if (!hasServed(outputs)) return false;
         if (other.kind === service.kind) return true;
         if (service.kind === "zookeeper") return "zookeeper" in other && usesEnsemble(other.zookeeper.servers);
-        return service.kind === "mesosMaster" && "masters" in other && other.masters.some(({ address }) => isMember(address));
+        return (
+            service.kind === "mesosMaster" &&
+            "masters" in other &&
+            other.masters.some(({ address }) => isMember(address))
+        );
     });
 }

@@ -28,7 +28,10 @@ export interface FormerService extends Pick<HostSpec, "host" | "connection"> {
 export const identifyFormer = ({ name, connection }: Pick<FormerService, "name" | "connection">): string =>
     `${name} ${connection.address}`;
 
-export const toFormer = (spec: PlacedService & Pick<DeployedService, "units" | "files" | "machine">, sinceMs: number): FormerService => ({
+export const toFormer = (
+    spec: PlacedService & Pick<DeployedService, "units" | "files" | "machine">,
+    sinceMs: number,
+): FormerService => ({
     name: resourcePrefix(spec),
     host: spec.host,
     connection: spec.connection,

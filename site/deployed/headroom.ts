@@ -39,12 +39,14 @@ const offered = z.object({
 });
 
 function readAgents(resources: readonly AnyResource[], zones: ReadonlyMap<string, string>): ZonedAgent[] {
-    const reservations = RESERVATIONS.list(resources).map(({ hostname, role, resources: amounts = {}, ports = [] }) => ({
-        hostname,
-        role,
-        resources: amounts,
-        ports: ports.map((range) => parseRange(range)),
-    }));
+    const reservations = RESERVATIONS.list(resources).map(
+        ({ hostname, role, resources: amounts = {}, ports = [] }) => ({
+            hostname,
+            role,
+            resources: amounts,
+            ports: ports.map((range) => parseRange(range)),
+        }),
+    );
     return SERVICES.list(resources).flatMap(({ host, zone, service }): ZonedAgent[] => {
         if (service.kind !== "mesosAgent" || service.drained === true) return [];
         const { attributes = {}, resources: amounts } = offered.parse(service);

@@ -28,7 +28,9 @@ export function findLeavingServers(
         const secret = tier[0] && findStateSecret(tier[0]);
         if (secret === undefined || tier.some((spec) => spec.host === host)) continue;
         // One whose address is a secret cannot be asked, so it counts as down.
-        const server: LeavingServer = connection ? { host, connection, offline } : { host, connection: { address: host }, offline: true };
+        const server: LeavingServer = connection
+            ? { host, connection, offline }
+            : { host, connection: { address: host }, offline: true };
         leaving.set(secret, [...(leaving.get(secret) ?? []), server]);
     }
     return leaving;

@@ -40,6 +40,8 @@ export function readPlace(resources: readonly PlacedResource[]): Place {
         const project = /:openstack:Project\$.*:openstack-([^:]+)::/.exec(resource.provider ?? "")?.[1];
         if (project !== undefined && outputs.region !== undefined) regions[project] ??= outputs.region;
     }
-    const securityGroups = resources.filter(({ type }) => type === "openstack:networking/secGroup:SecGroup").map(localName);
+    const securityGroups = resources
+        .filter(({ type }) => type === "openstack:networking/secGroup:SecGroup")
+        .map(localName);
     return { addresses, regions, securityGroups };
 }

@@ -79,7 +79,10 @@ const recordSchema = z.object({
     authorities: visible(z.string()),
 });
 
-const stackOutputs = z.object({ operator: z.object({ secret: z.unknown().optional() }), authorities: z.unknown().optional() });
+const stackOutputs = z.object({
+    operator: z.object({ secret: z.unknown().optional() }),
+    authorities: z.unknown().optional(),
+});
 
 /** @param name of the site, unless the record has one. @returns none if there is no record, or it is still encrypted */
 function parseRecord(name: string | undefined, value: unknown): SiteRecord[] {

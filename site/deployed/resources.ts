@@ -10,7 +10,6 @@ import type { Connection } from "../../clients/ssh/connection";
 import { UserError } from "../../common/errors";
 import { isObject, type JsonObject, UNKNOWN } from "../../common/json";
 import type { HostSpec, Rollout, Service } from "../plan/hostSpec";
-import type { ReservationPlan } from "../plan/reservations";
 
 /** What a state, the engine's events and the policy pack all have of a resource. */
 export interface AnyResource {
@@ -175,16 +174,21 @@ export const RESERVATIONS = createReader(
     {
         hostname: z.string(),
         role: z.string(),
-        resources: visible(checked<ReservationPlan["resources"]>()),
+        resources: visible(checked<Readonly<Record<string, number>>>()),
         ports: visible(z.array(z.coerce.string())),
-        labels: visible(checked<ReservationPlan["labels"]>()),
-        volumes: visible(checked<ReservationPlan["volumes"]>()),
+        labels: visible(checked<Readonly<Record<string, string>>>()),
+        volumes:
+            visible(checked<Readonly<Record<string, { readonly containerPath: string; readonly sizeMiB: number }>>>()),
         operator: visible(z.object({ principal: text })),
     },
     {},
 );
 
-export const WORK_DATA = createReader(/^mesos:index:WorkData$/, { name: z.string(), path: z.string(), instance: text }, {});
+export const WORK_DATA = createReader(
+    /^mesos:index:WorkData$/,
+    { name: z.string(), path: z.string(), instance: text },
+    {},
+);
 export const ZOOKEEPER_ROOTS = createReader(/^mesos:index:ZooKeeperRoot$/, { servers: visible(z.array(text)) }, {});
 export const TEAM_KEYS = createReader(
     /^mesos:index:AuthorizedKeys$/,
@@ -258,7 +262,12 @@ export const PORTS = createReader(
 );
 
 export const KEY_PAIRS = createReader(/^openstack:compute\/keypair:Keypair$/, { publicKey: z.string() }, {});
-export const SECURITY_RULES = createReader(/:SecGroupRule$/, { remoteIpPrefix: text }, {});
+const port = visible(z.coerce.number());
+export const SECURITY_RULES = createReader(
+    /:SecGroupRule$/,
+    { remoteIpPrefix: text, protocol: text, portRangeMin: port, portRangeMax: port },
+    {},
+);
 export const SERVER_GROUPS = createReader(
     /^openstack:compute\/serverGroup:ServerGroup$/,
     {},

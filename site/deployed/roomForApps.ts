@@ -40,7 +40,10 @@ function fillEncrypted(recorded: Json, declared: Json | undefined): Json {
         return recorded.map((item, index) => fillEncrypted(item, Array.isArray(declared) ? declared[index] : null));
     if (!isObject(recorded)) return recorded;
     return Object.fromEntries(
-        Object.entries(recorded).map(([key, value]) => [key, fillEncrypted(value, isObject(declared) ? declared[key] : null)]),
+        Object.entries(recorded).map(([key, value]) => [
+            key,
+            fillEncrypted(value, isObject(declared) ? declared[key] : null),
+        ]),
     );
 }
 

@@ -5,7 +5,6 @@ import { type PageAccess, pagePaths, SITE_PAGES_FILE, type SitePages } from "../
 import type { Page, Placement } from "../ports";
 import type { SiteConfig } from "../schema";
 import { serviceKinds } from "../serviceKinds";
-import { planBalancerTls } from "../services/discovery/balancerTls";
 import { authoritiesValue, certificateFile, pageCertificate } from "./certificates";
 import { jsonFile, managedFile } from "./files";
 import { type Host, resolveHosts } from "./hosts";
@@ -20,7 +19,7 @@ const hostNameOf = (domain: string, { name, isFront }: Pick<Page, "name" | "isFr
 
 /** @param name of a page; empty for the domain itself. @returns undefined if the load balancers serve no pages */
 export function domainUrl(site: SiteConfig, name: string): string | undefined {
-    const [domain, tls] = [site.pages?.domain, planBalancerTls(site)];
+    const [domain, tls] = [site.pages?.domain, site.loadBalancer?.tls];
     if (domain === undefined || tls === undefined) return undefined;
     return `https://${hostNameOf(domain, { name })}${formatHttpsPort(tls.port)}/`;
 }

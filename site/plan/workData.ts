@@ -5,7 +5,7 @@ import { listRecordedServices, type ReachableService } from "../deployed/resourc
 import { findDeployedDefinition } from "../deployed/state";
 import type { SiteConfig } from "../schema";
 import type { WorkloadData } from "../workloads/needs";
-import { workloads } from "../workloads/workload";
+import { listAllNeeds } from "../workloads/workload";
 import { listDataSets } from "../services/backup/dataSets";
 import { listServices } from "./services";
 import type { HostSpec, SitePlan } from "./types";
@@ -20,9 +20,9 @@ export interface WorkDataPlan extends Pick<WorkloadData, "path" | "app" | "servi
 }
 
 export function planWorkData(site: SiteConfig, plan: SitePlan): WorkDataPlan[] {
-    const all = workloads.list().flatMap((workload) =>
-        (workload.listNeeds(site).data ?? []).map((data) => {
-            const section = data.section ?? workload.name;
+    const all = listAllNeeds(site).flatMap(({ workload, needs }) =>
+        (needs.data ?? []).map((data) => {
+            const section = data.section ?? workload;
             return { ...data, name: data.name === undefined ? section : `${section}.${data.name}` };
         }),
     );

@@ -10,7 +10,11 @@ const isBareMetal = ({ machine }: DeployedService): boolean => machine === undef
 function findOpenHosts({ resources }: Upgrade): ChangedDefault[] {
     const services = listDeployedServices(resources).filter(isBareMetal);
     const isWhole = resources.some(({ type }) => type === SECRETS_TYPE);
-    if (!isWhole || services.length === 0 || services.some(({ service }) => service.kind === "firewall" && service.filtersAll))
+    if (
+        !isWhole ||
+        services.length === 0 ||
+        services.some(({ service }) => service.kind === "firewall" && service.filtersAll)
+    )
         return [];
     return [
         {
@@ -30,8 +34,7 @@ function findPrivateBalancers({ site, resources }: Upgrade): ChangedDefault[] {
     if (effectiveAudience(site, "public") !== "public") return [];
     if (listDeployedServices(resources, "loadBalancer").every(isBareMetal)) return [];
     const rules = SECURITY_RULES.list(resources);
-    if (rules.length === 0 || rules.some(({ remoteIpPrefix }) => remoteIpPrefix === EVERYWHERE))
-        return [];
+    if (rules.length === 0 || rules.some(({ remoteIpPrefix }) => remoteIpPrefix === EVERYWHERE)) return [];
     const harm = "open the apps behind the load balancers to everybody";
     return [{ path: ["firewall", "publicApps"], keep: false, safe: true, harm }];
 }

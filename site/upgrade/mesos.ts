@@ -1,7 +1,6 @@
 /** How Mesos is installed, and what agents offer and keep. */
-import type { DeployedService } from "../../common/json";
 import { formatNames } from "../../common/wording";
-import { listDeployedServices, readDeployedFile } from "../deployed/resources";
+import { type DeployedService, listDeployedServices, readDeployedFile } from "../deployed/resources";
 import { taskOutputOf } from "../plan/agentCleaner";
 import { pullsImages, usesDocker } from "../plan/agentContainers";
 import { overridesByHost } from "../plan/agents";
@@ -57,7 +56,8 @@ function findOfDistribution(upgrade: Upgrade): ChangedDefault[] {
 }
 
 /** A refresh drops a file that is missing on the host, but not its name among those of the unit. */
-const lacksCleaner = ({ units = {} }: DeployedService): boolean => !JSON.stringify(units).includes(agentPaths.cleanerUnit);
+const lacksCleaner = ({ units = {} }: DeployedService): boolean =>
+    !JSON.stringify(units).includes(agentPaths.cleanerUnit);
 
 const keepsAllOutput = (agent: DeployedService): boolean =>
     lacksCleaner(agent) || /--max-mib 0\b/.test(readDeployedFile(agent, agentPaths.cleanerUnit));
@@ -94,7 +94,12 @@ function findPorts(name: string, pool: PoolConfig, agents: readonly DeployedServ
     }));
 }
 
-function findOfPool(upgrade: Upgrade, name: string, pool: PoolConfig, agents: readonly DeployedService[]): ChangedDefault[] {
+function findOfPool(
+    upgrade: Upgrade,
+    name: string,
+    pool: PoolConfig,
+    agents: readonly DeployedService[],
+): ChangedDefault[] {
     const changes = findPorts(name, pool, agents);
     const withAllOutput = agents.filter(keepsAllOutput).map(hostOf);
     if (taskOutputOf(pool) !== false && withAllOutput.length > 0)

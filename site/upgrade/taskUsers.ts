@@ -17,8 +17,9 @@ function runsAsNobody(resources: readonly RecordedResource[], principal: string)
     const rule = JSON.stringify({ principals: { values: [principal] }, users: { values: ["nobody"] } }).slice(0, -3);
     const readTaskRules = (acls: string): string => /"run_tasks": \[.*?\n {2}\]/s.exec(acls)?.[0] ?? "";
     return (
-        listDeployedServices(resources).some(({ service }) => "principal" in service && service.principal === principal && service.user === "nobody") ||
-        readDeployedFiles(resources, masterPaths.acls).some((acls) => readTaskRules(acls).includes(rule))
+        listDeployedServices(resources).some(
+            ({ service }) => "principal" in service && service.principal === principal && service.user === "nobody",
+        ) || readDeployedFiles(resources, masterPaths.acls).some((acls) => readTaskRules(acls).includes(rule))
     );
 }
 

@@ -6,6 +6,7 @@ import { Registry } from "../../common/registry";
 import type { DeclaredWork, DefinitionReport } from "../checks/definitions/work";
 import type { Check } from "../checks/report";
 import type { Choices } from "../deployed/choices";
+import { oncePerSite } from "../oncePerSite";
 import type { Alert } from "../services/monitoring/alerts";
 import type { PlanContext } from "../plan/context";
 import type { Endpoint, HostSpec, PoolPlan, SchedulerPlan, SitePlan, WorkloadsPlan } from "../plan/types";
@@ -104,9 +105,14 @@ export interface Workload extends WorkloadFields {
 
 export const workloads = new Registry<Workload>("workloads");
 
+/** With the name of each workload. */
+export const listAllNeeds = oncePerSite((site) =>
+    workloads.list().map((workload) => ({ workload: workload.name, needs: workload.listNeeds(site) })),
+);
+
 /** One kind of need, of all workloads. */
 export const listNeeds = <K extends keyof Needs>(site: SiteConfig, kind: K): Needs[K][number][] =>
-    workloads.list().flatMap<Needs[K][number]>((workload) => workload.listNeeds(site)[kind] ?? []);
+    listAllNeeds(site).flatMap<Needs[K][number]>(({ needs }) => needs[kind] ?? []);
 
 /** One kind of part, of all workloads. */
 export const listParts = <K extends keyof Parts>(plan: Pick<SitePlan, "workloads">, kind: K): Parts[K][number][] =>

@@ -33,7 +33,9 @@ function predictId(resource: RecordedResource): string {
 /** The same for all names under which a thing may be declared. */
 function identify(resource: RecordedResource): string {
     const { service, connection } = SERVICES.read(resource) ?? {};
-    return JSON.stringify(service === undefined ? [resource.type, predictId(resource)] : [service.kind, connection?.address]);
+    return JSON.stringify(
+        service === undefined ? [resource.type, predictId(resource)] : [service.kind, connection?.address],
+    );
 }
 
 /** The creations that a killed run has begun, and that no resource stands for. They may be running. */

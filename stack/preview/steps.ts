@@ -163,8 +163,7 @@ const isAlwaysRefreshed = ({ before }: RefreshedResource): boolean =>
     splitRecorded(before?.outputs ?? {}).reason !== undefined ||
     wasPending(before);
 
-export const wasPending = (state: ResourceState | undefined): boolean =>
-    findPending(state?.outputs) !== undefined;
+export const wasPending = (state: ResourceState | undefined): boolean => findPending(state?.outputs) !== undefined;
 
 const keyOf = ({ isRefreshing, urn = "" }: Pick<LogEntry, "isRefreshing" | "urn">): string => `${isRefreshing} ${urn}`;
 

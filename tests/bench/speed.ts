@@ -132,18 +132,23 @@ async function measurePreview(release: Commit): Promise<Omit<PartResult, "notes"
     };
 }
 
-/** The model site with copies of its production. */
+/** The model site with copies of its production, each in a file: the stack file could not hold so many. */
 function checkProductions({ projectDir: root }: Commit, count: number): () => Promise<Measured> {
     const [stack, cwd] = [readStack(root, "Pulumi.prod.yaml"), scratch("campaigns")];
-    const path = [...SITE, "workloads", "productions"];
-    const model = (stack.getIn([...path, "minimum-bias"]) as { toJSON(): { upload: string } }).toJSON();
+    const production = stack.getIn([...SITE, "workloads", "productions", "minimum-bias"]);
+    const model = (production as { toJSON(): { upload: string } }).toJSON();
+    mkdirSync(join(cwd, "campaigns"));
+    if (count > 0) stack.setIn([...SITE, "workloads", "campaigns"], ["campaigns"]);
     for (let index = 1; index <= count; index++) {
         const own = {
             dir: `/build/productions/p${index}`,
             seed: 1 + index * 10_000,
             upload: `${model.upload}${index}`,
         };
-        stack.setIn([...path, `p${index}`], { ...structuredClone(model), ...own });
+        writeFileSync(
+            join(cwd, "campaigns", `p${index}.json`),
+            JSON.stringify({ kind: "production", ...model, ...own }),
+        );
     }
     for (const name of ["prod", "Pulumi.yaml"]) cpSync(join(root, name), join(cwd, name), { recursive: true });
     writeFileSync(join(cwd, "Pulumi.prod.yaml"), stack.toString());

@@ -59,7 +59,9 @@ class ReleasedSite {
         writeFileSync(join(stacks, `${name}.json`), JSON.stringify({ version: 3, checkpoint }));
         // A preview refuses to restart masters or a single ZooKeeper that have lost their data.
         const servers = ["zookeeper", "mesosMaster"].flatMap((kind) => listDeployedServices(resources, kind));
-        const directories = Object.fromEntries(servers.flatMap(({ resource }) => Object.entries(asObject(resource.inputs?.["directories"]))));
+        const directories = Object.fromEntries(
+            servers.flatMap(({ resource }) => Object.entries(asObject(resource.inputs?.["directories"]))),
+        );
         for (const { host } of servers)
             writeFileSync(
                 join(hosts, `${host}.json`),

@@ -52,7 +52,9 @@ export const findChangedEncryption: Finder = ({ site, resources }) => {
                 kind === campaign.kind && name === campaign.name && settings["tls"] !== chooseTls(site, campaign),
         ),
     );
-    const isPlain = listDeployedServices(resources, "mesosMaster").some(({ service }) => !("tlsMode" in service && service.tlsMode));
+    const isPlain = listDeployedServices(resources, "mesosMaster").some(
+        ({ service }) => !("tlsMode" in service && service.tlsMode),
+    );
     if (changed.length === 0 || !isPlain || site.masters.tls?.mode !== "offered") return [];
     const names = changed.map(({ kind, name }) => campaignProjectName(kind, name)).join(", ");
     return [

@@ -1,6 +1,7 @@
 /** Dangers for quorums and agents. */
 import { groupBy } from "../../../common/groupBy";
 import { formatCount, formatNames } from "../../../common/wording";
+import { SERVICES } from "../../../site/deployed/resources";
 import { listConsents, type Step } from "../../../stack/preview/steps";
 import type { HostAction, HostChange } from "../hostChanges";
 import { isNewAgent } from "../rollout";
@@ -15,7 +16,7 @@ interface ServiceInputs {
     readonly tlsMode?: string;
 }
 
-const serviceOf = (state: Step["before"]): ServiceInputs => state?.inputs?.["service"] ?? {};
+const serviceOf = (state: Step["before"]): ServiceInputs => SERVICES.read(state)?.service ?? {};
 
 function memberDangers({ hosts, preview }: Changes, kind: "zookeeper" | "mesosMaster", noun: string): Danger[] {
     const select = (action: HostAction): HostChange[] =>

@@ -14,8 +14,6 @@ import type { Changes, Danger } from "./danger";
 type Side = "before" | "after";
 type Balancer = Pick<BalancerSettings, "group" | "httpPort" | "tls">;
 
-
-
 /** @returns undefined for settings that are secret or not known yet */
 function readBalancer(step: Step, side: Side): Balancer | undefined {
     const files = knownInputs(step[side]?.inputs)?.files;
@@ -44,7 +42,9 @@ function readApp(step: Step, side: Side): LabelledApp | undefined {
     const former = definitionOf(step, "before");
     const definition = definitionOf(step, side) ?? former ?? {};
     const formerLabels = labelsSchema.parse(former?.["labels"]) ?? {};
-    const labels = Object.entries(isHidden(definition["labels"]) ? formerLabels : (labelsSchema.parse(definition["labels"]) ?? {}))
+    const labels = Object.entries(
+        isHidden(definition["labels"]) ? formerLabels : (labelsSchema.parse(definition["labels"]) ?? {}),
+    )
         .map(([name, value]) => [name, isHidden(value) ? (formerLabels[name] ?? UNKNOWN) : value] as const)
         .filter(([, value]) => !isHidden(value));
     return readLabelledApp({ ...definition, labels: Object.fromEntries(labels) });

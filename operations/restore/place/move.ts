@@ -88,7 +88,8 @@ function findLeftHosts(
 function withAbandoned(secrets: RecordedResource, forgotten: Resources): RecordedResource {
     const abandoned = listRecordedServices(forgotten)
         .filter(
-            (spec) => spec.machine === undefined && (hasLeader(spec.service.kind) || serviceKinds()[spec.service.kind].work),
+            (spec) =>
+                spec.machine === undefined && (hasLeader(spec.service.kind) || serviceKinds()[spec.service.kind].work),
         )
         .map((spec) => ({ ...toFormer(spec, Date.now()), isAbandoned: true }));
     if (abandoned.length === 0) return secrets;

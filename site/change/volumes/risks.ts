@@ -116,14 +116,18 @@ function findMarathonRisks(before: VolumeUse, after: VolumeUse): VolumeRisk[] {
 }
 
 const entity = z.object({ type: z.string().optional(), values: z.array(z.string()).default([]) }).prefault({});
-const aclsSchema = z.object({ register_frameworks: z.array(z.object({ principals: entity, roles: entity })).default([]) });
+const aclsSchema = z.object({
+    register_frameworks: z.array(z.object({ principals: entity, roles: entity })).default([]),
+});
 
 /** @returns the roles that each principal may register with; undefined if that is unknown or unlimited */
 function readRegistrationRights(use: VolumeUse): { principal: string; role: string }[] | undefined {
     const [master] = selectServices(use, "mesosMaster");
     let rules;
     try {
-        rules = aclsSchema.parse(JSON.parse(master === undefined ? "" : readFile(master, masterPaths.acls))).register_frameworks;
+        rules = aclsSchema.parse(
+            JSON.parse(master === undefined ? "" : readFile(master, masterPaths.acls)),
+        ).register_frameworks;
     } catch {
         return undefined;
     }

@@ -1,10 +1,11 @@
 /** The data that the hosts save: directories and volumes, with or without an entry in `backup.data`. */
 import { volumesDirectory } from "../../../clients/mesos/volumes";
 import { expandRanges } from "../../hostRanges";
+import { oncePerSite } from "../../oncePerSite";
 import type { SiteConfig } from "../../schema";
 import { type DataConfig, defaultEntry } from "./schema";
 import type { WorkloadData } from "../../workloads/needs";
-import { workloads } from "../../workloads/workload";
+import { listAllNeeds } from "../../workloads/workload";
 import { isBelow } from "../../plan/makeHostSpec";
 
 export type DataSource =
@@ -38,13 +39,14 @@ const selectHosts = ({ pools }: SiteConfig, { hosts, pool = "" }: Pick<DataConfi
 
 /** The workloads' data, by each name that `backup.data` can use for it. */
 export function listWorkloadData(site: SiteConfig): Map<string, readonly WorkloadData[]> {
-    const byName = new Map<string, readonly WorkloadData[]>();
-    for (const workload of workloads.list()) {
-        const { data } = workload.listNeeds(site);
-        if (data?.length === 0) byName.set(workload.name, []);
+    const byName = new Map<string, WorkloadData[]>();
+    for (const { workload, needs } of listAllNeeds(site)) {
+        const { data } = needs;
+        if (data?.length === 0) byName.set(workload, []);
         for (const one of data ?? []) {
-            const { section = workload.name, name } = one;
-            byName.set(section, [...(byName.get(section) ?? []), one]);
+            const { section = workload, name } = one;
+            if (!byName.has(section)) byName.set(section, []);
+            byName.get(section)?.push(one);
             if (one.section !== undefined && name !== undefined)
                 byName.set(`${section}.${name}`, [{ ...one, name: undefined }]);
         }
@@ -134,10 +136,10 @@ function listImpliedSets(site: SiteConfig, declared: readonly DataSet[]): DataSe
 }
 
 /** The entries of `backup.data`, and all other data that the hosts can save. The site may have faults. */
-export function listDataSets(site: SiteConfig): DataSet[] {
+export const listDataSets = oncePerSite((site): DataSet[] => {
     const declared = Object.entries(site.backup?.data ?? {}).flatMap(([key, config]) => expandEntry(site, key, config));
     return site.backup?.timer === undefined ? declared : [...declared, ...listImpliedSets(site, declared)];
-}
+});
 
 /** @param root an agent's work directory, or a disk of the type `path` */
 export const volumePath = (root: string, role: string, id: string): string =>

@@ -21,7 +21,11 @@ test.each(listTree(released).filter((name) => name.endsWith("stack-export.json")
 });
 
 test.each([ENCRYPTED, secretText, UNKNOWN])("the hidden value %j is undefined", (hidden) => {
-    const inputs = serviceInputs({ zone: hidden, connection: { address: ENCRYPTED }, files: { a: { content: hidden } } });
+    const inputs = serviceInputs({
+        zone: hidden,
+        connection: { address: ENCRYPTED },
+        files: { a: { content: hidden } },
+    });
     const { host, zone, connection, files } = SERVICES.read({ type, inputs }) ?? {};
     expect({ host, zone, connection, files }).toEqual({ host: "h1", files: { a: {} } });
     expect(SERVICES.read({ type, inputs: { ...inputs, service: hidden } })).toBeUndefined();

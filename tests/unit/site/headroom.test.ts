@@ -3,24 +3,28 @@ import fc from "fast-check";
 import { type App, type Capacity, demandOfApp } from "../../../definitions/marathon";
 import { packTasks } from "../../../definitions/placement/packing";
 import { countRoom, findExclusion, findUsable, withGpuPolicy } from "../../../definitions/placement/rule";
-import { UNKNOWN } from "../../../common/json";
+import { type JsonObject, UNKNOWN } from "../../../common/json";
 import { findDangers } from "../../../operations/report/dangers";
 import { capacityOf } from "../../../operations/report/capacity";
 import { checkHeadroom } from "../../../policy/rules";
 import { Headroom } from "../../../site/deployed/headroom";
-import type { AnyResource } from "../../../site/deployed/resources";
 import { findGpuPolicy } from "../../../site/plan/gpuPolicy";
 import { readPreview } from "../../../stack/preview/steps";
 import { countRuns } from "../../support/searches";
 import { serviceInputs } from "../../support/serviceInputs";
 
-function agent(host: string, zone: string, type: string, cpus: number, more: object = {}): AnyResource {
+interface Declared {
+    readonly type: string;
+    readonly inputs: JsonObject;
+}
+
+function agent(host: string, zone: string, type: string, cpus: number, more: object = {}): Declared {
     const resources = { cpus, memMiB: 16_000, diskMiB: 1000, ports: [[31_000, 32_000]], ...more };
     const service = { kind: "mesosAgent", pool: type, hostname: host, attributes: { type }, resources };
     return { type: "mesos:index:HostConfig", inputs: serviceInputs({ host, zone, service }) };
 }
 
-const app = (id: string, instances: number, cpus: number, more: object = {}): AnyResource => ({
+const app = (id: string, instances: number, cpus: number, more: object = {}): Declared => ({
     type: "mesos:index:MarathonApp",
     inputs: { definition: { id, instances, cpus, mem: 100, ...more } },
 });
@@ -33,7 +37,7 @@ const agents = [
 ];
 
 /** @param isNew whether this run creates the apps */
-function listDangers(apps: readonly AnyResource[], isNew = true): string[] {
+function listDangers(apps: readonly Declared[], isNew = true): string[] {
     const events = [...agents, ...apps].map(({ type, inputs }, index) => {
         const state = { type, urn: `urn:pulumi:s::p::${type}::r${index}`, inputs };
         const isCreated = isNew && index >= agents.length;

@@ -1,10 +1,11 @@
 /** Differences between a reviewed preview and a new one. */
+import type { JsonObject } from "../../../../common/json";
 import { findDeviations } from "../../../../operations/report/deviations";
 import type { Preview, Step } from "../../../../stack/preview/steps";
 
 const step = (inputs: object, change: Step["change"] = "update"): Step => {
     const [type, urn] = ["mesos:index:HostConfig", "urn:pulumi:s::p::mesos:index:HostConfig::agent-w1"];
-    const state = { type, urn, inputs: inputs as Record<string, unknown> };
+    const state = { type, urn, inputs: inputs as JsonObject };
     return {
         ...{ change, urn, type, name: "agent-w1", paths: [], replacing: [], messages: [], facts: [] },
         after: state,

@@ -199,7 +199,11 @@ describe("TLS of JupyterLab", () => {
     test("another use for port 443 is an error, except for a restore of a site that is deployed without it", () => {
         const site = example({ ...unset, "loadBalancer healthPort": 443 });
         expect(faultsOf(site)).toMatchObject([{ code: "PORT_CLASH" }]);
-        const balancer = { urn: "", type: "mesos:index:HostConfig", inputs: serviceInputs({ service: { kind: "loadBalancer" } }) };
+        const balancer = {
+            urn: "",
+            type: "mesos:index:HostConfig",
+            inputs: serviceInputs({ service: { kind: "loadBalancer" } }),
+        };
         expect(faultsOf(withKeptValues(site, listKeptValues(site, [...deployed(false), balancer])) as Tree)).toEqual(
             [],
         );
