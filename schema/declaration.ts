@@ -1661,6 +1661,8 @@ export type SiteDeclaration = {
             domain: string;
             /** Serve the JupyterLabs by HTTPS only. Unless `loadBalancer.tls` has a certificate for their names, the site's own authority signs one. @default true */
             tls?: boolean | undefined;
+            /** The load balancers reach the JupyterLabs by TLS, with certificates from the site's own authority. @default true */
+            backendTls?: boolean | undefined;
             /** Analysts or groups by name. Each gets a JupyterLab, a token, a system user and a role. */
             users: Record<string, {
                 /** Agent that runs the JupyterLab and keeps the home folder. */

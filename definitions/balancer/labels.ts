@@ -10,6 +10,11 @@ export { type LabelFinding, portLabel } from "./labelReader";
 /** The value of the label PORT for an app that is served by its host names only. marathon-lb has nothing like it. */
 export const NO_PORT = "none";
 
+/** Not a label of marathon-lb either. The site's own workloads set it for tasks to which they give a certificate. */
+export const BACKEND_TLS = "BACKEND_TLS";
+/** The name in that certificate. No DNS has it (RFC 6761), so its holder cannot pose as any other server. */
+export const taskCertificateName = (hostName: string): string => `${hostName.toLowerCase()}.task.invalid`;
+
 export interface BalancedPort extends Restrictions {
     readonly index: number;
     readonly mode: "http" | "tcp";
@@ -25,6 +30,8 @@ export interface BalancedPort extends Restrictions {
     readonly balance: string;
     readonly isSticky: boolean;
     readonly usesHsts: boolean;
+    /** The tasks speak TLS, with a certificate of the site's authority for this name. @default - plain text */
+    readonly taskName?: string | undefined;
 }
 
 /** What the meaning of labels depends on. */
@@ -34,6 +41,8 @@ export interface BalancerFacts {
     readonly certificates: readonly string[];
     /** It belongs to the site's own pages. @default - none */
     readonly pagesDomain?: string | undefined;
+    /** Some tasks have a certificate of the site's authority, and it can verify them. @default false */
+    readonly verifiesTasks?: boolean;
 }
 
 export const isWithinDomain = (host: string, domain: string): boolean => `.${host}`.endsWith(`.${domain}`);
@@ -47,7 +56,7 @@ export const SUPPORTED_LABELS = [
     ...["GROUP", "ENABLED", "VHOST", "PATH", "PORT", "MODE", "BALANCE", "STICKY", "USE_HSTS"],
     ...["AUTH", "BACKEND_NETWORK_ALLOWED_ACL", "SSL_CERT", "REDIRECT_TO_HTTPS", STRIPPED_PATH],
 ];
-const PORT_LABELS = [...SUPPORTED_LABELS, ...UNSUPPORTED_LABELS];
+const PORT_LABELS = [...SUPPORTED_LABELS, BACKEND_TLS, ...UNSUPPORTED_LABELS];
 const APP_GROUP = "HAPROXY_GROUP";
 
 const BALANCES = ["roundrobin", "static-rr", "leastconn", "source", "first", "random"];
@@ -144,7 +153,15 @@ function readHttpFlag(reader: LabelReader, name: string, isHttp: boolean): boole
     return isSet && isHttp;
 }
 
-function readPort(reader: LabelReader, app: LabelledApp, { certificates, pagesDomain }: BalancerFacts): BalancedPort {
+function readTaskName(reader: LabelReader, [host]: readonly string[], facts: BalancerFacts): string | undefined {
+    if (!reader.flag(BACKEND_TLS)) return undefined;
+    if (host !== undefined && facts.verifiesTasks === true) return taskCertificateName(host);
+    reader.refuse(BACKEND_TLS, "the site has signed no certificate for these tasks", { fix: "remove it" });
+    return undefined;
+}
+
+function readPort(reader: LabelReader, app: LabelledApp, facts: BalancerFacts): BalancedPort {
+    const { certificates, pagesDomain } = facts;
     const { index } = reader;
     const hosts = readHosts(reader);
     if (pagesDomain !== undefined && hosts.some((host) => isWithinDomain(host, pagesDomain)))
@@ -165,6 +182,7 @@ function readPort(reader: LabelReader, app: LabelledApp, { certificates, pagesDo
         balance: readBalance(reader, isHttp),
         isSticky: readHttpFlag(reader, "STICKY", isHttp),
         usesHsts: readHttpFlag(reader, "USE_HSTS", isHttp),
+        taskName: readTaskName(reader, hosts, facts),
         ...readRestrictions(reader, { isHttp, hasHostNames, certificates }),
     };
 }

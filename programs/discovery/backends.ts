@@ -78,9 +78,10 @@ const toObstacle = ({ label, message, fix, isAboutValue }: LabelFinding): Obstac
         ? { kind: "refused", text: `${label} has an invalid value`, fix: "correct it (docs/load-balancer.md#labels)" }
         : { kind: "refused", text: `${label}: ${message}`, fix: fix ?? "remove the label" };
 
-export const factsOf = ({ group, tls, pages }: BalancerSettings): BalancerFacts => ({
+export const factsOf = ({ group, tls, pages, taskAuthorities }: BalancerSettings): BalancerFacts => ({
     group,
     pagesDomain: pages?.domain,
+    verifiesTasks: taskAuthorities !== undefined,
     certificates: Object.keys(tls?.certificates ?? {}),
 });
 

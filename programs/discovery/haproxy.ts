@@ -104,8 +104,10 @@ const hashText = (text: string): string => createHash("sha256").update(text).dig
 const MAX_CHECK_SEC = 86_400;
 
 /** By default, HAProxy would send HTTP/1.0 without a host, and wait only for the interval between two checks. */
-function renderCheck({ check }: Backend): string[] {
-    if (check === undefined) return [];
+function renderCheck({ check, taskName }: Backend): string[] {
+    // Without `linger`, HAProxy resets the connection, for which a TLS server in Python logs a traceback.
+    if (check === undefined)
+        return taskName === undefined ? [] : ["    option tcp-check", "    tcp-check connect linger"];
     return [
         `    option httpchk GET ${check.path}`,
         `    http-check send ver HTTP/1.1 hdr Host ${check.isLocal ? "127.0.0.1" : "%[bc_dst]"}:%[bc_dst_port]`,
@@ -113,11 +115,19 @@ function renderCheck({ check }: Backend): string[] {
     ];
 }
 
+/** HAProxy verifies the name that it sends. A busy task is slow to shake hands, so a check that needs no answer only connects. */
+function renderTaskTls({ taskName, check }: Backend, { taskAuthorities }: BalancerSettings): string {
+    if (taskName === undefined) return "";
+    const checkOption = check === undefined ? "no-check-ssl" : `verifyhost ${taskName}`;
+    return ` ssl ca-file ${taskAuthorities} verify required sni str(${taskName}) ${checkOption}`;
+}
+
 function renderBackend(backend: Backend, settings: BalancerSettings): string[] {
     const { name, mode, balance, servers, spares, isSticky, usesHsts } = backend;
+    const tls = renderTaskTls(backend, settings);
     // The cookie depends on the task only, so that it holds after a reload and at the other load balancers.
     const renderServer = (server: Server): string =>
-        `    server ${server.name} ${server.address}:${server.port} check${isSticky ? ` cookie ${hashText(server.name)}` : ""}`;
+        `    server ${server.name} ${server.address}:${server.port} check${tls}${isSticky ? ` cookie ${hashText(server.name)}` : ""}`;
     return [
         "",
         `backend ${name}`,

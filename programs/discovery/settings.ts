@@ -72,6 +72,8 @@ export interface BalancerSettings {
     readonly frontPage?: { readonly url: string; readonly names: readonly string[] };
     /** Only with `tls`. @default - they serve none */
     readonly pages?: BalancedPages;
+    /** File with the authorities that have signed the certificates of tasks. @default - no task has one */
+    readonly taskAuthorities?: string | undefined;
 }
 
 export interface HaproxyPaths {

@@ -1,7 +1,9 @@
 /** Certificates: those that the site's own authority signs, and those that the stack file gives. */
+import { taskCertificateName } from "../../definitions/balancer/labels";
 import { BALANCER_NAME, pageCertificateName } from "../../programs/pages/settings";
 import type { SiteConfig } from "../schema";
 import { BROWSER_DAYS } from "../schema/certificates";
+import { listNeeds } from "../workloads/workload";
 import { isDnsName } from "./addresses";
 import { planBalancerTls } from "../services/discovery/balancerTls";
 import type { PlanContext } from "./context";
@@ -12,7 +14,7 @@ import { fillSecrets, secretMark, valueMark } from "./secrets";
 import type { CertificatesPlan, HostSpec, ManagedFile, QuorumMember, SecretPlan, SitePlan } from "./types";
 
 export type SchedulerTls = NonNullable<NonNullable<SiteConfig["marathon"]>["tls"]>;
-type ServerKind = "marathon" | "metronome" | "mesos" | "zookeeper" | "balancer" | "balancer-client";
+type ServerKind = "marathon" | "metronome" | "mesos" | "zookeeper" | "balancer" | "balancer-client" | "task";
 
 /** PEM texts for a server with HTTPS, or the marks of them. */
 export interface ServerCertificate {
@@ -100,6 +102,7 @@ export function planCertificates(context: Hosts): CertificatesPlan | undefined {
         ...zookeeperCertificates(context),
         ...balancerCertificates(context),
         ...pageCertificates(context),
+        ...taskCertificates(context),
     ];
     return servers.length === 0
         ? undefined
@@ -169,6 +172,13 @@ function pageCertificates({ site, hosts }: Hosts): CertificatePlan[] {
         })),
     ];
 }
+
+const taskCertificates = ({ site }: Hosts): CertificatePlan[] =>
+    listNeeds(site, "tlsTaskNames").map((hostName) => ({
+        name: certificateName("task", hostName),
+        names: [taskCertificateName(hostName)],
+        days: lifetimeDays(site),
+    }));
 
 /**
  * The plan for clients that run without the engine.

@@ -161,6 +161,8 @@ export interface Needs {
     readonly siteFiles: readonly SiteFile[];
     /** Host names that the load balancers must serve by HTTPS. */
     readonly httpsNames: readonly string[];
+    /** Host names whose tasks the load balancers reach by TLS. The site's authority signs a certificate for each. */
+    readonly tlsTaskNames: readonly string[];
     /** System users that it creates on agents itself. */
     readonly createdUsers: readonly string[];
     /** System users that other work must not run as. */

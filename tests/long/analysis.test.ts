@@ -74,8 +74,16 @@ test("a JupyterLab answers only by HTTPS, and only under its own name", async ()
     expect(await ask(`http://${addressOf(BALANCER_HOST)}/lab`, host)).toEqual([301, `https://${host}/lab`]);
     const config = await on(BALANCER_HOST, "cat /var/lib/pulumi-mesos/haproxy/haproxy.cfg");
     expect(config.match(/^frontend .*/gm)).toEqual(["frontend health", "frontend by-name", "frontend by-name-tls"]);
-    const task = `http://${addressOf(NOTEBOOK_HOST)}:${await alice.evaluate<string>('os.environ["PORT0"]')}/api/status`;
-    expect([(await ask(task, host))[0], (await ask(task, NOTEBOOK_HOST))[0]]).toEqual([200, 403]);
+    const task = `${addressOf(NOTEBOOK_HOST)}:${await alice.evaluate<string>('os.environ["PORT0"]')}/api/status`;
+    await expect(ask(`http://${task}`, host)).rejects.toThrow();
+    // Its certificate has a name that only the load balancers ask for.
+    const askTask = (name: string): Promise<string> =>
+        on(
+            NOTEBOOK_HOST,
+            `curl -sk -o /dev/null -w '%{http_code}' -H @- -H 'Host: ${name}' https://${task}`,
+            `Authorization: token ${token}`,
+        );
+    expect([await askTask(host), await askTask(NOTEBOOK_HOST)]).toEqual(["200", "403"]);
 });
 
 test("a notebook that runs out of memory is told so, and the other kernels continue", async () => {

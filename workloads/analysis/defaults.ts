@@ -1,26 +1,32 @@
 /** JupyterLabs that are deployed without TLS. */
-import { portLabel } from "../../definitions/balancer/labels";
+import { BACKEND_TLS, portLabel } from "../../definitions/balancer/labels";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { asObject } from "../../common/json";
 import { isWork, recordedDefinition, recordedId } from "../../site/deployed/state";
 import type { ChangedDefault, Upgrade } from "../../site/upgrade/changedDefault";
 import { notebookAppId } from "./analysts";
 
-function isPlainNotebook(resource: RecordedResource): boolean {
+function isNotebookWithout(label: string, resource: RecordedResource): boolean {
     if (!isWork(resource) || !recordedId(resource).startsWith(notebookAppId(""))) return false;
     const { env, labels } = recordedDefinition(resource);
-    return "MESOS_DASK_USER" in asObject(env) && !(portLabel(0, "REDIRECT_TO_HTTPS") in asObject(labels));
+    return "MESOS_DASK_USER" in asObject(env) && !(portLabel(0, label) in asObject(labels));
 }
 
+const RESTART = "restart the JupyterLabs, which ends their kernels";
+const FIELDS = [
+    { field: "tls", label: "REDIRECT_TO_HTTPS", way: "the network", harm: `${RESTART}, and move them to HTTPS` },
+    { field: "backendTls", label: BACKEND_TLS, way: "the network behind the load balancers", harm: RESTART },
+];
+
 export function findPlainNotebooks({ site, resources }: Upgrade): ChangedDefault[] {
-    if (site.workloads.analysis === undefined || !resources.some(isPlainNotebook)) return [];
-    return [
-        {
-            path: ["workloads", "analysis", "tls"],
+    if (site.workloads.analysis === undefined) return [];
+    return FIELDS.filter(({ label }) => resources.some((resource) => isNotebookWithout(label, resource))).map(
+        ({ field, way, harm }) => ({
+            path: ["workloads", "analysis", field],
             keep: false,
             safe: true,
-            risk: "the tokens and the work of analysts cross the network in plain text",
-            harm: "restart the JupyterLabs, which ends their kernels, and move them to HTTPS",
-        },
-    ];
+            risk: `the tokens and the work of analysts cross ${way} in plain text`,
+            harm,
+        }),
+    );
 }

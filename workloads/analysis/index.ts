@@ -37,6 +37,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
     if (config === undefined) return {};
     const framework = { kind: "analysis", path: "workloads.analysis", config } as const;
     const analysts = listAnalysts(site);
+    const hostNames = analysts.map(({ name }) => notebookHostName(config, name));
     const notebooks = analysts.map(({ name, host }): Placement => ({
         role: "task",
         section: ["workloads", "analysis", "users", name],
@@ -57,9 +58,9 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
                 listMissingTasks: (status) => listMissingDaskWorkers(status, site),
             },
         ],
-        plainSecrets: [
-            { what: "notebooks' tokens behind the load balancers", reason: "these reach tasks without TLS" },
-        ],
+        plainSecrets: (["tls", "backendTls"] as const)
+            .filter((field) => !config[field])
+            .map((field) => ({ what: "notebooks' tokens", setting: `workloads.analysis.${field}` })),
         data: analysts.map(({ name, host, home, createsHome }) => ({
             name,
             host,
@@ -70,7 +71,8 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
         })),
         prerequisites: analysts.flatMap((analyst) => listSoftware(site, config, analyst)),
         secrets: analysisSecrets(site),
-        httpsNames: config.tls ? analysts.map(({ name }) => notebookHostName(config, name)) : [],
+        httpsNames: config.tls ? hostNames : [],
+        tlsTaskNames: config.backendTls ? hostNames : [],
         createdUsers: analysts.map(({ user }) => user),
     };
 }

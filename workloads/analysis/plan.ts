@@ -1,9 +1,10 @@
 /** Interactive analysis: the framework's hosts, a JupyterLab app for each user, and what notebooks and workers need on agents. */
 import type { Definition } from "../../definitions/files";
-import { NO_PORT, portLabel } from "../../definitions/balancer/labels";
+import { BACKEND_TLS, NO_PORT, portLabel } from "../../definitions/balancer/labels";
 import { type JsonObject, omitUndefined } from "../../common/json";
 import { agentShapes } from "../../site/plan/agents";
 import { planBalancerTls } from "../../site/services/discovery/balancerTls";
+import { certificateFile, certificateName } from "../../site/plan/certificates";
 import type { PlanContext } from "../../site/plan/context";
 import { jsonFile, managedDirectory, managedFile } from "../../site/plan/files";
 import { expandNames, resolveHosts } from "../../site/plan/hosts";
@@ -122,6 +123,12 @@ export function withAnalysisFiles({ site, hosts }: PlanContext, pool: string, sp
     const homes = analysts
         .filter(({ host, createsHome }) => host === spec.host && createsHome)
         .map(({ home, user }) => [home, { ...managedDirectory("root", "0700"), owner: user }] as const);
+    const keys = analysts
+        .filter(({ host }) => host === spec.host && analysis.backendTls)
+        .map(({ name, user }) => {
+            const file = certificateFile(certificateName("task", notebookHostName(analysis, name)));
+            return [`${AGENT_DIR}/${name}.pem`, { ...file, owner: user }] as const;
+        });
     return {
         ...agent,
         users: addMissing(
@@ -133,6 +140,7 @@ export function withAnalysisFiles({ site, hosts }: PlanContext, pool: string, sp
             ...agent.files,
             [`${AGENT_DIR}/settings.json`]: jsonFile({ address: spec.connection.address, servers, worker, idleSec }),
             ...tokenFiles(AGENT_DIR, analysts),
+            ...Object.fromEntries(keys),
         },
     };
 }
@@ -188,6 +196,7 @@ function notebookDefinition(
                 [portLabel(0, "PORT")]: NO_PORT,
                 [portLabel(0, "REDIRECT_TO_HTTPS")]: "true",
             }),
+            ...(analysis.backendTls && { [portLabel(0, BACKEND_TLS)]: "true" }),
             ...Object.fromEntries(daskPorts.map((index) => [portLabel(index, "ENABLED"), "false"])),
         },
         // Not HTTP: a server whose kernels take all of its CPU time answers slowly, and a restart would end those kernels.

@@ -13,7 +13,7 @@ const user = keep("host user uid role maxWorkers", {
 
 export const analysisClasses = keep(
     `members systemUser principal frameworkName zkPath port role failoverTimeoutSec startSec healthTimeoutSec domain tls
-    pools homesDir maxWorkers clustersPerUser idleSec shareSec retireSec leaseSec`,
+    backendTls pools homesDir maxWorkers clustersPerUser idleSec shareSec retireSec leaseSec`,
     {
         package: keep("name version"),
         avoid: keep("failures earlySec avoidSec maxAvoidSec"),

@@ -48,6 +48,10 @@ const ownFields = {
         .describe(
             "Serve the JupyterLabs by HTTPS only. Unless `loadBalancer.tls` has a certificate for their names, the site's own authority signs one.",
         ),
+    backendTls: z
+        .boolean()
+        .default(true)
+        .describe("The load balancers reach the JupyterLabs by TLS, with certificates from the site's own authority."),
     users: z
         .record(z.string(), userSchema)
         .describe("Analysts or groups by name. Each gets a JupyterLab, a token, a system user and a role."),

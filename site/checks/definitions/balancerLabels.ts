@@ -15,6 +15,7 @@ import {
     planBalancerTls,
 } from "../../services/discovery/balancerTls";
 import { secretsIn } from "../../plan/secrets";
+import { listNeeds } from "../../workloads/workload";
 import { type DeclaredWork, type DefinitionReport, listTexts } from "./work";
 
 function checkCertified(port: BalancedPort, tls: BalancerTlsPlan, source: string, report: DefinitionReport): void {
@@ -65,6 +66,7 @@ export function checkBalancerLabels({ site, items, jobs }: DeclaredWork, report:
         group: site.loadBalancer.group,
         certificates: listCertificateNames(tls),
         pagesDomain: site.pages?.domain,
+        verifiesTasks: listNeeds(site, "tlsTaskNames").length > 0,
     };
     for (const { definition, source } of [...items.filter(({ kind }) => kind === "pod"), ...jobs])
         for (const { path } of listTexts(definition, source).filter((one) => /\/labels\/HAPROXY_\w*$/i.test(one.path)))

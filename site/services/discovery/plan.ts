@@ -10,6 +10,7 @@ import type {
 } from "../../../programs/discovery/settings";
 import { renderTemplate } from "../../render/templates";
 import type { SiteConfig } from "../../schema";
+import { listNeeds } from "../../workloads/workload";
 import { type BalancerTlsPlan, listCertificateNames, planBalancerTls } from "./balancerTls";
 import { authoritiesValue, certificateFile, certificateName } from "../../plan/certificates";
 import type { PlanContext } from "../../plan/context";
@@ -155,6 +156,8 @@ const pageClientFiles = (host: string): Record<string, ManagedFile> => ({
     [pageClientPaths.authorities]: managedFile(valueMark(authoritiesValue)),
 });
 
+const TASK_AUTHORITIES = "/etc/pulumi-mesos/balance-task-authorities.pem";
+
 function planPageRoutes({ site, hosts }: PlanContext): BalancerSettings["pages"] {
     const { domain, login } = site.pages ?? {};
     if (domain === undefined) return undefined;
@@ -169,6 +172,7 @@ export function planLoadBalancers(context: PlanContext, schedulers: readonly Sch
     const members = resolveMembers(config.hosts, hosts);
     const tls = planBalancerTls(site);
     const pages = planPageRoutes(context);
+    const verifiesTasks = listNeeds(site, "tlsTaskNames").length > 0;
     const commonFiles = followerFiles(
         {
             verb: "balance",
@@ -190,6 +194,7 @@ export function planLoadBalancers(context: PlanContext, schedulers: readonly Sch
                     tls: tls && tlsSettings(tls),
                     frontPage: planRedirect(context),
                     pages,
+                    taskAuthorities: verifiesTasks ? TASK_AUTHORITIES : undefined,
                 },
                 place: haproxy,
                 hasPeers: members.length > 1,
@@ -210,6 +215,7 @@ export function planLoadBalancers(context: PlanContext, schedulers: readonly Sch
             ...commonFiles,
             ...(tls && certificateFiles(tls, host.name)),
             ...(pages && pageClientFiles(host.name)),
+            ...(verifiesTasks && { [TASK_AUTHORITIES]: managedFile(valueMark(authoritiesValue)) }),
         };
         return makeHostSpec(host, {
             rollout: { tier: "loadBalancer", healthTimeoutSec: config.healthTimeoutSec },

@@ -3,7 +3,7 @@ import { quoteForShell } from "../../../common/formats/shell";
 import type { Volume } from "../../../programs/service/settings";
 import type { Software } from "./settings";
 
-/** On every agent: `settings.json`, and `USER.token` for each user. */
+/** On every agent: `settings.json`, and `USER.token` for each user. On the agent of a user's JupyterLab also `USER.pem`. */
 export const AGENT_DIR = "/etc/mesos-dask";
 const DEFAULT_PYTHON = "/usr/lib/mesos-analysis-env/bin/python3";
 const MODULE_DIR = "/usr/lib/mesos-analysis/python";

@@ -8,6 +8,7 @@ import { checkGivenSecrets } from "../../../../site/checks/givenSecrets";
 import { parseStack } from "../../../../site/load";
 import { agentCapacities } from "../../../../site/plan/capacities";
 import { packTasks } from "../../../../definitions/placement/packing";
+import { listServices } from "../../../../site/plan/services";
 import { planWork, type WorkSources } from "../../../../site/plan/work";
 import type { SiteConfig } from "../../../../site/schema";
 import { validateSite } from "../../../../site/validate";
@@ -194,6 +195,28 @@ describe("TLS of JupyterLab", () => {
         expect(kept).toMatchObject({ url: plain, warnings: [] });
         expect(kept.definition).not.toHaveProperty("labels.HAPROXY_0_REDIRECT_TO_HTTPS");
         expect(planned(decide(example(unset), deployed(false), "safe"), deployed(false)).url).toBe(secure);
+    });
+
+    test("the load balancers reach it by TLS, and only its user on its agent has the key", () => {
+        const plan = planOf(example());
+        const holders = listServices(plan).flatMap(({ files }) =>
+            Object.entries(files)
+                .filter(([, { secrets }]) => secrets.includes("key-task-alice.lab.example.org"))
+                .map(([path, { owner, mode }]) => [path, owner, mode]),
+        );
+        expect(holders).toEqual([["/etc/mesos-dask/alice.pem", "analyst-alice", "0600"]]);
+        const signed = plan.certificates?.servers.find(({ name }) => name === "task-alice.lab.example.org");
+        expect(signed?.names).toEqual(["alice.lab.example.org.task.invalid"]);
+        expect(planned(example()).definition).toHaveProperty("labels.HAPROXY_0_BACKEND_TLS", "true");
+    });
+
+    test("a site whose load balancers reach it in plain text must choose, and can keep its kernels", () => {
+        const { definition } = planned(example({ [`${root} backendTls`]: false }));
+        const state = [{ urn: "alice", type: "mesos:index:MarathonApp", inputs: { definition } }];
+        expect(planSite(example(), () => state)).toMatchObject({
+            issues: [{ code: "DEFAULT_CHANGED", path: "workloads.analysis.backendTls" }],
+        });
+        expect(planned(decide(example(), state), state).definition).toEqual(definition);
     });
 
     test("another use for port 443 is an error, except for a restore of a site that is deployed without it", () => {

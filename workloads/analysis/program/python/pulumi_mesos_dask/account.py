@@ -30,6 +30,7 @@ class Account:
             )
         self.user = os.environ["MESOS_DASK_USER"]
         self._dir = Path(os.environ["MESOS_DASK_DIR"])
+        self.certificate_file = self._dir / f"{self.user}.pem"
         self._leader = ""
         self.token = self.read_token()
 

@@ -22,6 +22,9 @@ def create_config(account: Account) -> Config:
     config.ServerApp.ip = "0.0.0.0"
     config.ServerApp.port = int(os.environ["PORT0"])
     config.ServerApp.port_retries = 0
+    if "MARATHON_APP_LABEL_HAPROXY_0_BACKEND_TLS" in os.environ:
+        # With its key. Tornado reads the file for each connection, so a new certificate needs no restart.
+        config.ServerApp.certfile = str(account.certificate_file)
     # Under any other name, such as the agent's, the pages of one user would share their cookies with those of another.
     config.ServerApp.allow_remote_access = False
     config.ServerApp.local_hostnames = [os.environ["MARATHON_APP_LABEL_HAPROXY_0_VHOST"]]
