@@ -1,5 +1,6 @@
 /** Facts about a Marathon server that decide whether it accepts a definition. */
-import { asString, asObject } from "../../common/json";
+import * as z from "zod";
+import { omitUndefined } from "../../common/json";
 import { isOlderVersion } from "../../common/versions";
 
 export interface MarathonFacts {
@@ -29,19 +30,31 @@ export function factsFromFlags({
     return { role, features, defaultNetworkName };
 }
 
+/** The answer to `GET /v2/info`. Which settings it has depends on the version, and a flag that is not set is null. */
+const infoSchema = z.object({
+    version: z.string().nullish(),
+    marathon_config: z
+        .object({
+            mesos_role: z.string().nullish(),
+            mesos_user: z.string().nullish(),
+            features: z.array(z.string()).nullish(),
+            default_network_name: z.string().nullish(),
+            mesos_authentication_principal: z.string().nullish(),
+        })
+        .nullish(),
+});
+
 /** Reads the answer to `GET /v2/info`. What it does not tell is left out, so that the result can overrule declared facts. */
 export function factsFromInfo(info: unknown): MarathonFacts {
-    const { version, marathon_config } = asObject(info);
-    const config = asObject(marathon_config);
-    const networkName = asString(config["default_network_name"]);
-    const principal = config["mesos_authentication_principal"];
-    return {
-        ...(/^\d+\.\d+/.test(asString(version)) ? { version: asString(version) } : {}),
-        role: typeof config["mesos_role"] === "string" ? config["mesos_role"] : "*",
-        features: Array.isArray(config["features"]) ? config["features"].map(String) : [],
-        ...(networkName === "" ? {} : { defaultNetworkName: networkName }),
-        ...(principal === undefined ? {} : { hasPrincipal: asString(principal) !== "" }),
-    };
+    const { version, marathon_config: config } = infoSchema.safeParse(info).data ?? {};
+    const principal = config?.mesos_authentication_principal;
+    return omitUndefined({
+        version: version?.match(/^\d+\.\d+.*/)?.[0],
+        role: config?.mesos_role ?? "*",
+        features: config?.features ?? [],
+        defaultNetworkName: config?.default_network_name || undefined,
+        hasPrincipal: principal === undefined ? undefined : Boolean(principal),
+    });
 }
 
 /** Whether the server has at least the given version; an unknown one counts as the newest. */
@@ -50,4 +63,4 @@ export const isAtLeast = ({ version = "" }: MarathonFacts, major: number, minor:
 
 /** The user of tasks that name none, from the answer to `GET /v2/info`. @returns "" if it does not tell */
 export const readDefaultUser = (info: unknown): string =>
-    asString(asObject(asObject(info)["marathon_config"])["mesos_user"]);
+    infoSchema.safeParse(info).data?.marathon_config?.mesos_user ?? "";

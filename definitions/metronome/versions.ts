@@ -1,5 +1,5 @@
 /** What the releases of Metronome lack in comparison with its last source, 0.6.70. The last number counts commits. */
-import { asObject, asString, type JsonObject, objectsIn, omitKeys } from "../../common/json";
+import { asObject, type JsonObject, objectsIn, omitKeys } from "../../common/json";
 import { type Finding, Findings } from "../finding";
 import { type ParsedJob, parseJob } from "./parsed";
 
@@ -41,12 +41,12 @@ export const fitsEveryVersion = (job: JsonObject): boolean => !jobFeatures.some(
 /** @param info the server's answer to `/info` */
 export function checkJobVersion(job: JsonObject, { version, config }: JsonObject): readonly Finding[] {
     // Only builds after the last release report their settings, and their builders choose the number.
-    if (config !== undefined) return [];
-    const patch = Number(/^0\.6\.(\d+)/.exec(asString(version))?.[1]);
+    if (config !== undefined || typeof version !== "string") return [];
+    const patch = Number(/^0\.6\.(\d+)/.exec(version)?.[1]);
     const findings = new Findings();
     for (const { path, title, missing, fix, isUsed } of jobFeatures)
         if (patch >= missing[0] && patch < missing[1] && isUsed(parseJob(job)))
-            findings.refuse("JOB_VERSION", path, `Metronome ${asString(version)} does not accept ${title}`, { fix });
+            findings.refuse("JOB_VERSION", path, `Metronome ${version} does not accept ${title}`, { fix });
     return findings.all;
 }
 

@@ -1,5 +1,6 @@
 /** How the releases of Metronome differ from its last source: their `routes` and `jobspec.schema.json`. */
-import { asObject, asString, type Json, type JsonObject, omitKeys } from "../../common/json";
+import { asObject, type Json, type JsonObject, omitKeys } from "../../common/json";
+import { parseJob } from "../../definitions/metronome/parsed";
 import { refuse } from "../marathon/http";
 
 export const OLDEST_RELEASE = "0.6.33";
@@ -13,7 +14,7 @@ export function refuseLaterFields(given: Json): void {
     const details = [
         ...unknown(job, "", "dependencies", "schedules"),
         ...unknown(asObject(job["run"]), "/run", "networks"),
-        ...(asString(job["id"]).includes("--") ? [{ path: "/id", errors: ["does not match the pattern"] }] : []),
+        ...(parseJob(job).id?.includes("--") === true ? [{ path: "/id", errors: ["does not match the pattern"] }] : []),
     ];
     if (details.length > 0) refuse(422, { message: "Object is not valid", details });
 }

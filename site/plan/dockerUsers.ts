@@ -1,13 +1,13 @@
 /** The users of apps and jobs in Docker's containerizer, which ignores a task's user unless it gets a parameter. Pods never use it. */
+import { parseApp } from "../../definitions/marathon/parsed";
 import { IMAGE_USER_PARAMETER, TASK_USER_PARAMETER } from "../../definitions/mesos/dockerUser";
 import { type Issue, makeIssue } from "../../common/issue";
 import { asObject, type JsonObject, objectsIn, omitKeys } from "../../common/json";
+import { parseJob } from "../../definitions/metronome/parsed";
 import { findDeployedDefinition, type StackState } from "../deployed/state";
 import type { SiteConfig } from "../schema";
 import { formatChoices } from "../upgrade/changedDefault";
 import { canSetDockerUser } from "./agentContainers";
-import { parseApp } from "../../definitions/marathon/parsed";
-import { parseJob } from "../../definitions/metronome/parsed";
 
 type Parameter = { readonly key: string; readonly value: string };
 

@@ -1,7 +1,6 @@
 /** Proposes the declaration under which a running cluster can be taken over without losing a task. */
 import { posix } from "node:path";
 import { UserError } from "../../common/errors";
-import { asObject, asString } from "../../common/json";
 import {
     dataDirOf,
     logDirOf,
@@ -63,10 +62,15 @@ function nameHosts(hosts: readonly SurveyedHost[]): SurveyedHost[] {
     return hosts.map((host) => ({ ...host, name: toName(`host-${host.address}`) }));
 }
 
+/** Mesos does not start with another form. */
+interface DomainFlag {
+    readonly fault_domain?: Readonly<Record<"region" | "zone", { readonly name: string }>>;
+}
+
 function domainOf({ flags, registration }: RunningServer): Registration["domain"] {
     if (flags["domain"] === undefined) return registration?.domain ?? null;
-    const { region, zone } = asObject(asObject(JSON.parse(flags["domain"]))["fault_domain"]);
-    return { region: asString(asObject(region)["name"]), zone: asString(asObject(zone)["name"]) };
+    const { region, zone } = (JSON.parse(flags["domain"]) as DomainFlag).fault_domain ?? {};
+    return region === undefined || zone === undefined ? null : { region: region.name, zone: zone.name };
 }
 
 /** Only clusterd runs the cgroup isolators on cgroup v2. */

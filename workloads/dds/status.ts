@@ -1,5 +1,6 @@
 /** What the framework lacks, and what it has lost in a restore. */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import * as z from "zod";
+import type { JsonObject } from "../../common/json";
 import { schedulerRole } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
 import type { MissingTasks } from "../../site/workloads/needs";
@@ -7,15 +8,19 @@ import type { RestoredFramework } from "../../site/workloads/workload";
 import type { DdsConfig } from "./plan";
 import { demandOfAgent } from "./program/placing";
 
+/** The part of `DdsStatus` that tells what is missing. A standby reports no sessions. */
+const statusSchema = z.object({
+    sessions: z.array(z.object({ name: z.string(), agents: z.object({ wanted: z.number(), running: z.number() }) })),
+});
+
 /** @param status the framework's `/status.json` */
 export function listMissingAgents(status: JsonObject, site: SiteConfig, dds: DdsConfig): MissingTasks[] {
-    return objectsIn(status["sessions"]).flatMap(({ name, agents }) => {
-        const session = dds.sessions[asString(name)];
-        const { wanted, running } = asObject(agents);
-        const count = asNumber(wanted) - asNumber(running);
+    return (statusSchema.safeParse(status).data?.sessions ?? []).flatMap(({ name, agents }) => {
+        const session = dds.sessions[name];
+        const count = agents.wanted - agents.running;
         if (session === undefined || count <= 0) return [];
         const demand = { ...demandOfAgent(session, schedulerRole(site, dds)), instances: count };
-        return [{ name: `DDS session ${asString(name)}`, noun: "DDS agent", count, demand }];
+        return [{ name: `DDS session ${name}`, noun: "DDS agent", count, demand }];
     });
 }
 

@@ -10,6 +10,7 @@ import {
     listDiskDemands,
     takeDisks,
 } from "../../../definitions/marathon/disks";
+import { parseApp } from "../../../definitions/marathon/parsed";
 import { type Capacity, formatConstraint } from "../../../definitions/placement/agents";
 import { findExclusion } from "../../../definitions/placement/rule";
 import {
@@ -20,7 +21,7 @@ import {
     takeResources,
 } from "../../../clients/scheduler";
 import { UserError } from "../../../common/errors";
-import { asObject, asString, objectsIn } from "../../../common/json";
+import { asObject, asString } from "../../../common/json";
 
 /** An active agent of the site. */
 export interface Candidate {
@@ -47,12 +48,13 @@ export interface Room {
 export const demandOf = (definition: App): Demand => (isPod(definition) ? demandOfPod : demandOfApp)(definition);
 
 /** @returns 0 for each port that Marathon chooses */
-function listPorts({ containers, container, portDefinitions, requirePorts }: App): number[] {
-    const endpoints = objectsIn(containers).flatMap((part) => objectsIn(part["endpoints"]));
+function listPorts(definition: App): number[] {
+    const { containers = [], container, portDefinitions = [], requirePorts } = parseApp(definition);
+    const mappings = [...containers.flatMap(({ endpoints = [] }) => endpoints), ...(container?.portMappings ?? [])];
     return [
-        ...[...endpoints, ...objectsIn(asObject(container)["portMappings"])].map(({ hostPort }) => hostPort),
-        ...objectsIn(portDefinitions).map(({ port }) => (requirePorts === true ? port : 0)),
-    ].filter((port) => typeof port === "number");
+        ...mappings.flatMap(({ hostPort }) => hostPort ?? []),
+        ...portDefinitions.map(({ port = 0 }) => (requirePorts === true ? port : 0)),
+    ];
 }
 
 /** @returns undefined for the disk of the work directory */
