@@ -1,6 +1,6 @@
 /** `pulumi-mesos logs`: the output of tasks, and the journal of services. */
 import { firstLine, UsageError } from "../../common/errors";
-import { orBatch, requireBatch } from "../../operations/observe/batches";
+import { type Batch, orBatch, requireBatch } from "../../operations/observe/batches";
 import { connectServers, findHost, type OpenSite, openSite } from "../../operations/observe/connect";
 import { findUnits, readJournal } from "../../operations/observe/logs/journal";
 import { describeEnd, describeTask, TaskLogs } from "../../operations/observe/logs/taskLogs";
@@ -10,7 +10,6 @@ import { type SiteTask, TaskReader } from "../../operations/observe/tasks/siteTa
 import { listServices } from "../../site/plan/services";
 import { warnOfUnusedOptions } from "../commandLine";
 import { pauseUnlessAborted, watchInterruption } from "../interruption";
-import { showBatchLog } from "./batchLog";
 import { POLL_MS, print, type Request, tell } from "./request";
 import type { LogsOptions } from "./verb";
 
@@ -118,6 +117,57 @@ async function showOutput(reader: TaskReader, selection: Selection, request: Req
     if (unread.length === 0 || signal.aborted) return 0;
     if (fix !== undefined) tell(`  fix: ${fix}`);
     return unread.length === logs.tasks.length ? 3 : 1;
+}
+
+/** The end of what was shown, by which a longer log is recognized. The server cuts the beginning off a large one. */
+const ANCHOR_CHARS = 2000;
+
+async function chooseTask({ client }: Batch, follow: boolean): Promise<string | undefined> {
+    for (const state of follow ? (["running", "failed", "done"] as const) : (["failed", "running", "done"] as const)) {
+        const [first] = (await client.listTasks(state, 1)).tasks;
+        if (first === undefined) continue;
+        tell(`${first.task} (${state}${first.host === undefined ? "" : ` on ${first.host}`}):`);
+        return first.task;
+    }
+    return undefined;
+}
+
+/** @returns all of the text if it is that of another attempt */
+function cutShown(text: string, shown: string): string {
+    const anchor = shown.slice(-ANCHOR_CHARS);
+    const index = text.lastIndexOf(anchor, shown.length - anchor.length);
+    return index < 0 ? text : text.slice(index + anchor.length);
+}
+
+/**
+ * `pulumi-mesos logs` for a task of a batch.
+ * @returns the exit status
+ */
+export async function showBatchLog(batch: Batch, named: string | undefined, request: Request): Promise<number> {
+    const { kind, name, client } = batch;
+    const { follow, json, signal } = request;
+    warnOfUnusedOptions({ stderr: request.stderr }, `on a ${kind}: a task's log has both streams`);
+    const task = named ?? (await chooseTask(batch, follow));
+    if (task === undefined) {
+        tell(`no task of the ${kind} ${name} has started\n  fix: \`pulumi-mesos why ${kind}/${name}\` says why`);
+        return 1;
+    }
+    let shown = "";
+    let limit = request.lines;
+    for (;;) {
+        const goesOn = follow && (await client.listTasks("running")).tasks.some((report) => report.task === task);
+        const whole = await client.readLog(task);
+        const text = goesOn ? whole.slice(0, whole.lastIndexOf("\n") + 1) : whole;
+        const added = cutShown(text, shown);
+        const lines = added === "" ? [] : added.replace(/\n$/, "").split("\n");
+        for (const line of lines.slice(Math.max(0, lines.length - limit)))
+            print(json ? JSON.stringify({ task, line }) : line);
+        if (lines.length > limit && !follow) tell("earlier lines are left out; --lines all shows them");
+        if (whole === "" && !goesOn) tell(`${task} has no output yet`);
+        if (!goesOn || !(await pauseUnlessAborted(POLL_MS, signal))) return 0;
+        shown = text;
+        limit = Infinity;
+    }
 }
 
 /** @returns the exit status */

@@ -6,16 +6,20 @@ import type { BackupStore } from "../../clients/backups/backupStore";
 import { manifestName } from "../../clients/backups/location";
 import { hasOwnKey } from "../../clients/pulumiProject";
 import { parseExport, type RecordedResource } from "../../clients/pulumiState";
+import { formatCall, RUN_FIRST_LINE } from "../../clients/ssh/python";
 import { openSsh } from "../../clients/ssh/ssh";
 import { formatCommand } from "../../common/commandText";
 import { firstLine, UserError } from "../../common/errors";
+import ask from "../../programs/backup/mesos_ask.py";
+import { listRecordedServices } from "../../site/deployed/resources";
 import { loadStack } from "../../site/load";
+import { timerPaths } from "../../site/services/backup/paths";
 import { listIds, type StackState, type StateResource } from "../../stack/pulumiStack";
 import { revealStack } from "../../stack/stackKey";
 import { readFacts } from "../rescue/archive";
-import { requireCurrentHost } from "./currentHost";
+import { inspectMembers, packPart, runPython } from "../rescue/hosts";
+import { type Member, parseOwnState, requireBackup, type RescueContext, type RescueSite } from "../rescue/site";
 import { writeHostRecord } from "./records";
-import { inspectMembers, packPart } from "../rescue/hosts";
 import {
     backupName,
     backupParts,
@@ -32,7 +36,6 @@ import {
     sha256,
 } from "../rescue/manifest";
 import { keepPrograms, removeUnusedPrograms } from "./keepPrograms";
-import { type Member, requireBackup, type RescueContext, type RescueSite } from "../rescue/site";
 
 interface EncryptedPart {
     readonly part: BackupPart;
@@ -52,6 +55,30 @@ async function findLeader(part: HostPart, members: readonly Member[]): Promise<M
         .flatMap((state) => ("error" in state ? state.error : (state.failedRequests ?? [])))
         .map((error) => `\n  ${error}`);
     throw new UserError(`${partTitles[part]}: no host leads, so no complete copy can be made${errors.join("")}`);
+}
+
+const STORE_SEC = 60;
+
+/**
+ * A checkout from before a restore names the hosts that were given up. If they run again, their data must not become the latest backup.
+ * The state may be as old as the checkout, so the host also asks the store, as its timer does. @throws {UserError}
+ */
+async function requireCurrentHost(site: RescueSite, member: Member, state: StackState | undefined): Promise<void> {
+    const { host, connection } = member;
+    const refuse = (reason: string): UserError =>
+        new UserError(
+            `nothing was stored: ${reason}\n  fix: update this checkout, and switch ${host} at ${connection.address} off`,
+        );
+    const recorded = state === undefined ? [] : listRecordedServices(parseOwnState(site, state.text));
+    if (recorded.length > 0 && !recorded.some((one) => one.connection.address === connection.address))
+        throw refuse(`the stack file names ${host}, but the deployed site has no host at ${connection.address}`);
+    if (site.plan.services.backup.length === 0) return;
+    const input = Buffer.from(formatCall({ mesos_ask: ask }, "explain_given_up", timerPaths));
+    const answer = await runPython(member, "claims", RUN_FIRST_LINE, { input, timeoutSec: STORE_SEC }).catch(
+        () => "null",
+    );
+    const reason = JSON.parse(answer.toString()) as string | null;
+    if (reason !== null) throw refuse(reason);
 }
 
 /** @throws {UserError} also if the site has given that host up */

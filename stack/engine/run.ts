@@ -1,10 +1,11 @@
 /** Runs Pulumi on a stack, with its backend and plugins. Messages go to standard error; there are none when everything is in place. */
 import { spawn } from "node:child_process";
-import { statSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, statSync } from "node:fs";
+import { basename, dirname, join, relative, resolve } from "node:path";
 import type { PulumiProject } from "../../clients/pulumiProject";
 import { UserError } from "../../common/errors";
 import { importModule, importSteps } from "../../common/importModule";
+import { PROJECT_DIR } from "../../common/project";
 import { readRunContext, runContextEnv, updateRunContext } from "../../common/runContext";
 import { runsPackageProgram } from "../program/packageProgram";
 import { DEPLOYING_COMMANDS, readArguments, WRITING_COMMANDS } from "./arguments";
@@ -21,7 +22,6 @@ import {
 } from "./commandStack";
 import { pruneHistory } from "./history";
 import { clearKilledRuns } from "./killedRuns";
-import { explainPolicyPacks } from "./policyPacks";
 import { endOnAbort, forwardSignals } from "./signals";
 import { explainSize, explainSyntax } from "./stackFileFaults";
 import { substitutePlugins } from "./substitutes";
@@ -214,6 +214,18 @@ async function preparePlugins(
     const { env, substitutes } = await substitutePlugins(engine.pulumi, engine.env, own);
     updateRunContext({ substitutes });
     return { plugins, env: { ...env, ...runContextEnv() } };
+}
+
+/** @returns a line to follow Pulumi's error if a command looks for the package's policy pack in the wrong place, else "" */
+function explainPolicyPacks(args: readonly string[]): string {
+    const folder = resolve(readArguments(args).cwd ?? ".");
+    const missing = args
+        .flatMap((arg, index) =>
+            args[index - 1] === "--policy-pack" ? arg : (/^--policy-pack=(.*)/.exec(arg)?.[1] ?? []),
+        )
+        .find((pack) => basename(pack) === "policy" && !existsSync(resolve(folder, pack)));
+    if (missing === undefined) return "";
+    return `  fix: there is no folder ${missing}; for the package's policies, use --policy-pack ${relative(folder, join(PROJECT_DIR, "policy"))}\n`;
 }
 
 /**

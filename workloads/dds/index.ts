@@ -1,16 +1,28 @@
 /** DDS: a framework that keeps the agents of sessions running. */
+import { listUsableRoles } from "../../definitions/mesos/roles";
+import { formatPath } from "../../site/fieldPath";
+import { schedulerRole } from "../../site/plan/schedulers";
 import type { WorkloadsPlan } from "../../site/plan/types";
 import { readOnly } from "../../site/ports";
 import { dropped } from "../../site/rehearsal/fieldClass";
 import type { SiteConfig } from "../../site/schema";
 import { placeFramework } from "../../site/workloads/frameworkHosts";
-import type { Needs } from "../../site/workloads/needs";
+import type { DeclaredTask, Needs } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
 import { checkDds } from "./checks";
-import { ddsSecret, planDds } from "./plan";
+import { type DdsConfig, ddsSecret, planDds } from "./plan";
+import { demandOfAgent } from "./program/placing";
 import { ddsFields } from "./schema";
 import { findLostSessions, listMissingAgents } from "./status";
-import { listSessionTasks } from "./tasks";
+
+/** What the agents of sessions ask of a Mesos agent. */
+function listSessionTasks(site: SiteConfig, dds: DdsConfig): DeclaredTask[] {
+    const role = schedulerRole(site, dds);
+    return Object.entries(dds.sessions).map(([name, session]) => ({
+        path: formatPath(["workloads", "dds", "sessions", name]),
+        demand: { ...demandOfAgent(session, role), acceptedRoles: listUsableRoles([role]) },
+    }));
+}
 
 function listNeeds(site: SiteConfig): Partial<Needs> {
     const { dds: config } = site.workloads;

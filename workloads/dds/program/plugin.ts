@@ -1,10 +1,10 @@
 /** Submits sessions to the framework: as the plug-in that `dds-submit -r mesos` starts, or from the command line. */
 import { randomUUID } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { requestText } from "../../../clients/http/request";
 import { messageOf } from "../../../programs/service/process";
 import { createRequest, parseSubmitFile, type SubmitFile } from "./submissions";
-import { findServerInfo } from "./userDefaults";
 import { COMMAND, CommanderConnection, decodeCustomCommand, encodeCustomCommand } from "./wire";
 import { parseIni } from "./workerPackage";
 
@@ -66,6 +66,28 @@ async function receiveCommand(connection: CommanderConnection, id: string): Prom
             }
         }
     }
+}
+
+/** The first one that exists counts. */
+const CONFIG_FILES = [
+    "$DDS_CONFIG",
+    "$HOME/.DDS/DDS.cfg",
+    "$DDS_LOCATION/etc/DDS.cfg",
+    "$DDS_LOCATION/DDS.cfg",
+    "/etc/dds/DDS.cfg",
+];
+
+/**
+ * Finds a session's files as DDS does (`UserDefaults.cpp` of DDS 3.16).
+ * @param env of the session's owner, with HOME
+ * @returns the path of the file with the commander's address
+ */
+export function findServerInfo(session: string, env: NodeJS.ProcessEnv): string {
+    const expandPath = (path: string): string =>
+        path.replace(/^~(?=\/)/, "$HOME").replace(/\$([^/]+)/g, (text, name: string) => env[name] ?? text);
+    const file = CONFIG_FILES.map(expandPath).find((path) => existsSync(path));
+    const config = parseIni(file === undefined ? "" : readFileSync(file, "utf8").replace(/#.*/g, ""));
+    return join(expandPath(config.get("server.work_dir") ?? "$HOME/.DDS"), "sessions", session, "server_info.cfg");
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Which names mean a campaign, and how `logs` follows one of its tasks. */
 import { join } from "node:path";
-import { showBatchLog } from "../../../../cli/logs/batchLog";
+import { showBatchLog } from "../../../../cli/logs/command";
 import { UsageError } from "../../../../common/errors";
 import { type Batch, orBatch, requireBatch } from "../../../../operations/observe/batches";
 import type { OpenSite } from "../../../../operations/observe/connect";
