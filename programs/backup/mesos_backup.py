@@ -22,7 +22,8 @@ from typing import Any, Dict
 
 from mesos_claims import claim_store, require_current
 from mesos_copies import Refused, is_leader, pack
-from mesos_stores import MANIFEST, StoreError, is_full, open_store, sync_folder
+from mesos_mounts import write_file
+from mesos_stores import MANIFEST, StoreError, is_full, open_store
 
 LAST = "/var/lib/pulumi-mesos/backup"
 METRICS = "/var/lib/prometheus/node-exporter"
@@ -70,18 +71,6 @@ def check_stored(store, folder, part, recipient_count):
     header = content[:65536].split(b"\n---", 1)[0]
     if not content.startswith(b"age-encryption.org/v1\n") or header.count(b"\n-> ") < recipient_count:
         raise ValueError(f"{folder}/{part}.age is not encrypted for all {recipient_count} recipients")
-
-
-def write_file(path, text):
-    """Replaces the file in one step: another program may be reading it."""
-    os.makedirs(os.path.dirname(path), 0o755, exist_ok=True)
-    with open(f"{path}.new", "w", encoding="utf8") as out:
-        out.write(text)
-        out.flush()
-        os.fsync(out.fileno())
-    os.chmod(f"{path}.new", 0o644)
-    os.rename(f"{path}.new", path)
-    sync_folder(os.path.dirname(path))
 
 
 def record_success(part, started, folder, size):

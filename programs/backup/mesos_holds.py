@@ -8,6 +8,8 @@ import os
 import subprocess
 from typing import Any, Dict
 
+from mesos_mounts import write_file
+
 HOLDS = "/var/lib/pulumi-mesos-holds"
 UNIT_FOLDER = "/etc/systemd/system"
 NOTE = "# Written by `pulumi-mesos restore`. Run it again to finish the restore, which removes this file.\n"
@@ -23,14 +25,10 @@ def drop_in_path(unit: str) -> str:
     return os.path.join(UNIT_FOLDER, unit + ".d", "pulumi-mesos-restore.conf")
 
 
-def write_file(path: str, text: str) -> None:
-    os.makedirs(os.path.dirname(path), exist_ok=True)
+def write_noted(path: str, text: str) -> None:
+    write_file(path, NOTE + text)
     # Whatever the umask: a name server looks for its hold as another user.
     os.chmod(os.path.dirname(path), 0o755)
-    with open(path, "w", encoding="utf8") as out:
-        out.write(NOTE + text)
-        out.flush()
-        os.fsync(out.fileno())
 
 
 def control(verb: str, unit: str) -> None:
@@ -47,11 +45,11 @@ def hold(settings: Settings) -> None:
     """The modes are described in operations/restore/catchUp/holds.ts."""
     unit, mode = settings["unit"], settings["mode"]
     path = hold_path(unit)
-    write_file(path, "".join(f"{name}={value}\n" for name, value in settings.get("variables", {}).items()))
+    write_noted(path, "".join(f"{name}={value}\n" for name, value in settings.get("variables", {}).items()))
     if mode == "frozen":
         return
     rules = {"detached": f"[Service]\nEnvironmentFile={path}\n", "stopped": f"[Unit]\nConditionPathExists=!{path}\n"}
-    write_file(drop_in_path(unit), rules[mode])
+    write_noted(drop_in_path(unit), rules[mode])
     subprocess.run(["systemctl", "daemon-reload"], check=True)
     control("stop", unit)
 

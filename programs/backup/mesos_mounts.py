@@ -1,4 +1,4 @@
-"""The file systems that a host has mounted, and those that it should have. Python 3.6."""
+"""A host's file systems: whether they are mounted, and writes that outlast a power cut. Python 3.6."""
 
 import contextlib
 import glob
@@ -44,3 +44,24 @@ def require_mounted(path: str) -> None:
     for point in sorted(absent - mounted):
         if is_below(os.path.realpath(path), point):
             raise ValueError(f"{point} is not mounted, so {path} was not used; mount it, and try again")
+
+
+def sync_folder(path: str) -> None:
+    """Makes a new name in the folder outlast a power cut."""
+    folder = os.open(path, os.O_DIRECTORY)
+    # Some network file systems refuse this.
+    with contextlib.suppress(OSError):
+        os.fsync(folder)
+    os.close(folder)
+
+
+def write_file(path: str, text: str) -> None:
+    """Replaces the file in one step: another program may be reading it."""
+    os.makedirs(os.path.dirname(path), 0o755, exist_ok=True)
+    with open(f"{path}.new", "w", encoding="utf8") as out:
+        out.write(text)
+        out.flush()
+        os.fsync(out.fileno())
+    os.chmod(f"{path}.new", 0o644)
+    os.rename(f"{path}.new", path)
+    sync_folder(os.path.dirname(path))

@@ -6,7 +6,8 @@ import json
 import os
 from typing import Iterator
 
-from mesos_backup import METRICS, write_file
+from mesos_backup import METRICS
+from mesos_mounts import write_file
 from mesos_restic import Json
 
 RECORDS = "/var/lib/pulumi-mesos/data-backup"

@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 import urllib.parse
 
-from mesos_mounts import require_mounted
+from mesos_mounts import require_mounted, sync_folder
 from mesos_ssh import PROGRAM, run_command
 
 # For one command on the other machine.
@@ -25,15 +25,6 @@ class StoreError(Exception):
 def is_full(error: object) -> bool:
     """Only the text of an error tells. Version 3 of SFTP has no code for a full disk, and reports a general failure."""
     return re.search(r"no space left|quota ?exceeded|exceeded.*quota|StorageFull|free (disk|drive) threshold|SSH_FX_FAILURE", str(error), re.I) is not None
-
-
-def sync_folder(path: str) -> None:
-    """Makes a new name in the folder outlast a power cut."""
-    folder = os.open(path, os.O_DIRECTORY)
-    # Some network file systems refuse this.
-    with contextlib.suppress(OSError):
-        os.fsync(folder)
-    os.close(folder)
 
 
 class FolderStore:

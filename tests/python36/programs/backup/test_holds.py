@@ -33,7 +33,8 @@ def test_a_hold_is_on_the_disk_before_the_unit_stops_and_leaves_nothing(
     hold(settings)
     assert DROP_IN.read_text().endswith(f"\n{rule}{tmp_path}/holds/{UNIT}\n")
     assert read_tree(Path("holds"))[UNIT].endswith("\nMARATHON_MASTER=nowhere\n")
-    assert syncs == [f"{tmp_path}/holds/{UNIT}", str(tmp_path / DROP_IN)]
+    files = [tmp_path / "holds" / UNIT, tmp_path / DROP_IN]
+    assert syncs == [name for file in files for name in (f"{file}.new", str(file.parent))]
     assert (is_held(settings), systemd.changes) == (True, ["daemon-reload", f"stop {UNIT}"])
     release(settings)
     assert (is_held(settings), systemd.changes[2:]) == (False, ["daemon-reload", f"restart {UNIT}"])
