@@ -9,7 +9,7 @@ import { dependenciesOf } from "../../definitions/marathon/paths";
 import { dependenciesOf as listJobDependencies } from "../../definitions/metronome/dependents";
 import { findPulumiProject } from "../../clients/pulumiProject";
 import { firstLine, UsageError, UserError } from "../../common/errors";
-import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import { asObject, asString, type JsonObject } from "../../common/json";
 import { suggestName } from "../../common/nearest";
 import { formatCount } from "../../common/wording";
 import { warn } from "../../common/warn";
@@ -40,18 +40,15 @@ export const formatDefinition = (definition: JsonObject): string =>
     stringify(definition, { lineWidth: 0, compat: "yaml-1.1", aliasDuplicateObjects: false });
 
 async function listItems(marathon: MarathonClient): Promise<Running[]> {
-    const [info, apps, pods] = await Promise.all(
-        ["info", "apps", "pods"].map((path) => marathon.readPath(`/v2/${path}`)),
-    );
-    const facts = factsFromInfo(info);
-    const describe = (kind: "app" | "pod", list: unknown): Running[] =>
-        objectsIn(list).map((live) => ({
+    const facts = factsFromInfo(await marathon.readPath("/v2/info"));
+    const list = async (kind: "app" | "pod"): Promise<Running[]> =>
+        (await marathon.listDefinitions(kind)).map((live) => ({
             kind,
-            id: asString(live["id"]),
+            id: live.id,
             live,
             tidy: () => tidyItem(kind, live, facts),
         }));
-    return [...describe("app", asObject(apps)["apps"]), ...describe("pod", pods)];
+    return (await Promise.all([list("app"), list("pod")])).flat();
 }
 
 async function listRunning({ marathon, metronome }: SiteServers): Promise<Running[]> {
@@ -59,10 +56,7 @@ async function listRunning({ marathon, metronome }: SiteServers): Promise<Runnin
         marathon && listItems(marathon),
         metronome?.listJobsWithSchedules(),
     ]);
-    return [
-        ...items,
-        ...jobs.map((live): Running => ({ kind: "job", id: asString(live["id"]), live, tidy: () => tidyJob(live) })),
-    ];
+    return [...items, ...jobs.map((live): Running => ({ kind: "job", id: live.id, live, tidy: () => tidyJob(live) }))];
 }
 
 const isIn = ({ id }: Running, wanted: string): boolean => `${id}/`.startsWith(wanted.replace(/\/*$/, "/"));

@@ -1,6 +1,5 @@
 /** `pulumi-mesos run JOB --cancel`: ends a job's active runs, also those whose host is lost. */
 import { UsageError } from "../../common/errors";
-import { asString } from "../../common/json";
 import { findWorkToChange } from "../../operations/observe/listTargets";
 import type { SiteServers } from "../../operations/observe/servers";
 import type { RunOptions } from "./verb";
@@ -9,7 +8,7 @@ import type { RunOptions } from "./verb";
 export async function cancelJob(servers: SiteServers, name: string, { task, json }: RunOptions): Promise<number> {
     const { name: job } = await findWorkToChange(servers, name, ["job"]);
     const { metronome } = servers.withPatience();
-    const active = ((await metronome?.listRuns(job)) ?? []).map(({ id }) => asString(id));
+    const active = ((await metronome?.listRuns(job)) ?? []).map(({ id }) => id);
     if (task !== undefined && !active.includes(task))
         throw new UsageError(`${job} has no active run "${task}"; it has ${active.join(", ") || "none"}`);
     const runs = task === undefined ? active : [task];

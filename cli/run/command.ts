@@ -2,7 +2,6 @@
 import type { OutputStream } from "../../clients/mesos/agent";
 import type { MetronomeClient } from "../../clients/metronome/client";
 import { UsageError } from "../../common/errors";
-import { asString, objectsIn } from "../../common/json";
 import { type Batch, matchBatches, orBatch, requireBatch } from "../../operations/observe/batches";
 import { connectServers, type OpenSite, openSite } from "../../operations/observe/connect";
 import { findWorkToChange } from "../../operations/observe/listTargets";
@@ -46,20 +45,20 @@ const verdicts: Readonly<Record<Result["state"], string>> = {
 const tell = (line: string): void => void process.stderr.write(`${line}\n`);
 
 async function findRefusal(metronome: MetronomeClient, job: string, isForced: boolean): Promise<Refusal | undefined> {
-    const found = await metronome.getJob(job);
+    const found = await metronome.getJobWithHistory(job);
     if (found === undefined)
         return {
             state: "refused",
             reason: "Metronome does not have it.",
             fix: "`pulumi-mesos up --refresh` creates it",
         };
-    const [active] = objectsIn(found["activeRuns"]);
+    const [active] = found.activeRuns;
     // Metronome applies the policy only to scheduled runs (`triggerJobRun` in JobRunServiceActor.scala).
-    const forbids = objectsIn(found["schedules"]).some(({ concurrencyPolicy }) => concurrencyPolicy === "FORBID");
+    const forbids = found.schedules.some(({ concurrencyPolicy }) => concurrencyPolicy === "FORBID");
     if (active === undefined || !forbids || isForced) return undefined;
     return {
         state: "refused",
-        reason: `Run ${asString(active["id"])} is active, and the job's \`concurrencyPolicy\` is FORBID.`,
+        reason: `Run ${active.id} is active, and the job's \`concurrencyPolicy\` is FORBID.`,
         fix: `follow it with \`pulumi-mesos logs ${job} -f\`, or start another one with --force`,
     };
 }

@@ -1,11 +1,12 @@
 /** Sends changes to Marathon. They wait for the deployments of others, and replace this stack's own unfinished ones. */
+import * as z from "zod";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { quoteForShell } from "../../common/formats/shell";
-import { asString, asObject } from "../../common/json";
 import { pollUntil } from "../../common/poll";
+import { optionalText } from "../answer";
 import { type Endpoint, HttpError, type HttpGroup, type HttpResponse } from "../http/group";
 import { formatReasons, refusalError } from "../http/refusal";
-import { listIds } from "./status";
+import { idsSchema } from "./answers";
 
 /** An accepted change. */
 export interface Accepted {
@@ -65,10 +66,13 @@ const UNNAMED_LOCK: Obstacle = {
 const addForce = (path: string, isForced: boolean): string =>
     `${path}${path.includes("?") ? "&" : "?"}force=${String(isForced)}`;
 
+const acceptedSchema = z.object({ deploymentId: optionalText, deployments: idsSchema, version: optionalText });
+const lockedSchema = z.object({ deployments: idsSchema.unwrap() });
+
+/** Apps name their deployment in the body, and pods in a header. Some answers have no body. */
 export function parseAccepted({ headers, body }: HttpResponse): Accepted {
-    const { deploymentId, deployments, version } = asObject(body);
-    const id = asString(deploymentId) || asString(headers["marathon-deployment-id"]) || listIds(deployments)[0];
-    return { deploymentId: id, version: asString(version) || undefined };
+    const { deploymentId, deployments, version } = acceptedSchema.safeParse(body).data ?? {};
+    return { deploymentId: deploymentId ?? headers["marathon-deployment-id"]?.toString() ?? deployments?.[0], version };
 }
 
 export class ChangeSender {
@@ -114,11 +118,8 @@ export class ChangeSender {
 
     /** Recognizes the refusals that end when other deployments do. */
     private findObstacle({ status, body }: HttpResponse): Obstacle | undefined {
-        const { deployments } = asObject(body);
-        if (status === 409 && Array.isArray(deployments)) {
-            const locks = listIds(deployments);
-            return locks.length === 0 ? UNNAMED_LOCK : this.describeLocks(locks);
-        }
+        const locks = status === 409 ? lockedSchema.safeParse(body).data?.deployments : undefined;
+        if (locks !== undefined) return locks.length === 0 ? UNNAMED_LOCK : this.describeLocks(locks);
         // Other refusals with status 403 are about credentials.
         return status === 403 && /deployments/i.test(formatReasons(body)) ? TOO_MANY : undefined;
     }

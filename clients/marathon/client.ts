@@ -1,13 +1,31 @@
 /** A client for Marathon's REST API. */
-import { asNumber, asString, type JsonObject, asObject, objectsIn, omitKeys } from "../../common/json";
+import * as z from "zod";
+import { type JsonObject, omitKeys } from "../../common/json";
+import { parseAnswer } from "../answer";
 import { EventStream } from "../http/eventStream";
 import { type Endpoint, HttpGroup, type HttpResponse, type HttpTimeouts } from "../http/group";
 import { refusalError } from "../http/refusal";
+import {
+    appSchema,
+    appsSchema,
+    definitionSchema,
+    deploymentSchema,
+    infoSchema,
+    type LiveApp,
+    type LivePod,
+    type MarathonDeployment,
+    type MarathonInfo,
+    type MarathonTask,
+    podSchema,
+    taskSchema,
+    topGroupsSchema,
+} from "./answers";
 import { type Accepted, type ChangeOptions, ChangeSender, type LockPatience, parseAccepted } from "./changes";
 import { type App, classifyChange, factsFromInfo, type MarathonFacts } from "../../definitions/marathon";
 import { isResident } from "../../definitions/marathon/defaults";
 import { listOwners, type Owner } from "./owners";
-import { type AppStatus, parseAppStatus, parsePodStatus } from "./status";
+import { findQueueEntry, parseQueue, type QueueEntry } from "./queue";
+import { type AppStatus, summarizeApp, summarizePod } from "./status";
 
 const TOP_GROUPS = "/v2/groups?embed=group.groups";
 export type DefinitionKind = "app" | "pod";
@@ -17,8 +35,26 @@ const defaultLockPatience: LockPatience = { lockMs: 120_000, retryMs: 1000 };
 const GATHER_MS = 25;
 /** From this number on, one request for all apps is cheaper than one for each. */
 const MIN_SHARED_READS = 8;
-const ALL_APPS =
-    "/v2/apps?embed=apps.counts&embed=apps.deployments&embed=apps.lastTaskFailure&embed=apps.taskStats&embed=apps.readiness";
+const INFO_MS = 3000;
+
+/** What a list of apps has besides their definitions, counts and deployments. */
+type Embed = "tasks" | "lastTaskFailure" | "taskStats" | "readiness";
+
+const versionsSchema = z.array(z.string());
+const ANSWERS = {
+    app: z.object({ app: appSchema }),
+    pods: z.array(podSchema),
+    tasks: z.object({ tasks: z.array(taskSchema.extend({ appId: z.string() })) }),
+    deployments: z.array(deploymentSchema),
+    definitions: {
+        app: z.object({ apps: z.array(definitionSchema) }).transform(({ apps }) => apps),
+        pod: z.array(definitionSchema),
+    },
+    versions: {
+        app: z.object({ versions: versionsSchema }).transform(({ versions }) => versions),
+        pod: versionsSchema,
+    },
+};
 
 interface PendingRead {
     readonly id: string;
@@ -27,8 +63,7 @@ interface PendingRead {
 }
 
 /** The definition without its time stamps, as it may be sent back. */
-export const withoutVersion = (definition: unknown): App =>
-    omitKeys(asObject(definition), "version", "versionInfo") as App;
+export const withoutVersion = (definition: JsonObject): App => omitKeys(definition, "version", "versionInfo") as App;
 
 const versionsPath = (kind: DefinitionKind, id: string): string =>
     kind === "app" ? `/v2/apps${id}/versions` : `/v2/pods${id}::versions`;
@@ -58,20 +93,23 @@ export class MarathonClient {
 
     /** The stacks that have recorded their apps, as of the first answer. @throws when the server does not tell */
     public getOwners(): Promise<readonly Owner[]> {
-        this.owners ??= this.readPath(TOP_GROUPS).then(listOwners, (error: unknown) => {
-            this.owners = undefined;
-            throw error;
-        });
+        this.owners ??= this.read(TOP_GROUPS, topGroupsSchema).then(
+            ({ groups }) => listOwners(groups),
+            (error: unknown) => {
+                this.owners = undefined;
+                throw error;
+            },
+        );
         return this.owners;
     }
 
     private async readFacts(): Promise<MarathonFacts | undefined> {
-        const info = await this.http.tryGet("/v2/info", 3000);
+        const info = await this.http.tryGet("/v2/info", INFO_MS);
         if (info === undefined) return undefined;
-        const root = await this.http.tryGet(TOP_GROUPS, 10_000);
-        if (root !== undefined) this.owners ??= Promise.resolve(listOwners(root));
-        const enforced = objectsIn(asObject(root)["groups"]).filter(({ enforceRole }) => enforceRole === true);
-        return { ...factsFromInfo(info), enforcedGroups: enforced.map(({ id }) => asString(id).slice(1)) };
+        const root = await this.tryRead(TOP_GROUPS, topGroupsSchema, 10_000);
+        if (root !== undefined) this.owners ??= Promise.resolve(listOwners(root.groups));
+        const enforced = root?.groups.filter(({ enforceRole }) => enforceRole === true) ?? [];
+        return { ...factsFromInfo(info), enforcedGroups: enforced.map(({ id }) => id.slice(1)) };
     }
 
     public async readPath(path: string): Promise<unknown> {
@@ -80,12 +118,63 @@ export class MarathonClient {
         return answer.body;
     }
 
+    private async read<T>(path: string, schema: z.ZodType<T>): Promise<T> {
+        return parseAnswer(schema, await this.readPath(path), `Marathon's ${path}`);
+    }
+
     /** @returns undefined when the server has no such object */
-    public async readObject(path: string): Promise<JsonObject | undefined> {
+    private async find<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
         const answer = await this.http.requestJson("GET", path);
         if (answer.status === 404) return undefined;
         if (answer.status !== 200) throw refusalError(`reading ${path}`, answer);
-        return asObject(answer.body);
+        return parseAnswer(schema, answer.body, `Marathon's ${path}`);
+    }
+
+    /** Asks each server once. @returns undefined when none answers as a Marathon does */
+    private async tryRead<T>(path: string, schema: z.ZodType<T>, timeoutMs: number): Promise<T | undefined> {
+        return schema.safeParse(await this.http.tryGet(path, timeoutMs)).data;
+    }
+
+    public readInfo(): Promise<MarathonInfo> {
+        return this.read("/v2/info", infoSchema);
+    }
+
+    /** Does not wait for a leader. */
+    public tryReadInfo(): Promise<MarathonInfo | undefined> {
+        return this.tryRead("/v2/info", infoSchema, INFO_MS);
+    }
+
+    public listDefinitions(kind: DefinitionKind): Promise<App[]> {
+        return this.read(`/v2/${kind}s`, ANSWERS.definitions[kind]);
+    }
+
+    /** Does not wait for a leader. */
+    public tryListDefinitions(kind: DefinitionKind, timeoutMs: number): Promise<App[] | undefined> {
+        return this.tryRead(`/v2/${kind}s`, ANSWERS.definitions[kind], timeoutMs);
+    }
+
+    public async listApps(...embeds: readonly Embed[]): Promise<LiveApp[]> {
+        const query = ["counts", "deployments", ...embeds].map((embed) => `embed=apps.${embed}`).join("&");
+        return (await this.read(`/v2/apps?${query}`, appsSchema)).apps;
+    }
+
+    public listPods(): Promise<LivePod[]> {
+        return this.read("/v2/pods/::status", ANSWERS.pods);
+    }
+
+    /** Of all apps. */
+    public async listTasks(): Promise<(MarathonTask & { readonly appId: string })[]> {
+        return (await this.read("/v2/tasks", ANSWERS.tasks)).tasks;
+    }
+
+    /** With its tasks. @returns undefined when there is no such app */
+    public async readApp(id: string): Promise<LiveApp | undefined> {
+        return (await this.find(`/v2/apps${id}?embed=app.readiness`, ANSWERS.app))?.app;
+    }
+
+    /** @returns undefined when there is no such pod */
+    public readPod(id: string): Promise<LivePod | undefined> {
+        return this.find(`/v2/pods${id}::status`, podSchema);
     }
 
     /** Reads the status of an app or pod. Reads of many apps at the same time share one request. */
@@ -105,8 +194,8 @@ export class MarathonClient {
             return;
         }
         try {
-            const apps = objectsIn(asObject(await this.readPath(ALL_APPS))["apps"]);
-            const statuses = new Map(apps.map((app) => [asString(app["id"]), parseAppStatus(app)]));
+            const apps = await this.listApps("lastTaskFailure", "taskStats", "readiness");
+            const statuses = new Map(apps.map((app) => [app.id, summarizeApp(app)]));
             for (const { id, resolve, reject } of reads) {
                 const status = statuses.get(id);
                 // Only the tasks show whether a failure is that of an earlier one.
@@ -125,32 +214,30 @@ export class MarathonClient {
     }
 
     private async getApp(id: string): Promise<AppStatus | undefined> {
-        const body = await this.readObject(`/v2/apps${id}?embed=app.readiness`);
-        return body && parseAppStatus(asObject(body["app"]));
+        const app = await this.readApp(id);
+        return app && summarizeApp(app);
     }
 
     private async getPod(id: string): Promise<AppStatus | undefined> {
-        const status = await this.readObject(`/v2/pods${id}::status`);
-        if (status === undefined) return undefined;
+        const pod = await this.readPod(id);
+        if (pod === undefined) return undefined;
         const deployments = (await this.listDeployments()).filter(({ affectedPods }) => affectedPods.includes(id));
-        const current = await this.findCurrentReferences(id, status);
+        const current = await this.findCurrentReferences(pod);
         const ids = deployments.map((deployment) => deployment.id);
-        return parsePodStatus(status, ids, (reference) => current.has(reference));
+        return summarizePod(pod, ids, (reference) => current.has(reference));
     }
 
-    /**
-     * References of the versions that a pod's instances run and that differ from the newest one at most in scaling.
-     * @param status as `GET /v2/pods/ID::status` returns it
-     */
-    public async findCurrentReferences(id: string, { spec, instances }: JsonObject): Promise<ReadonlySet<string>> {
-        const newest = truncateVersion(asString(asObject(spec)["version"]));
-        const references = new Set(objectsIn(instances).map(({ specReference }) => asString(specReference)));
+    /** References of the versions that a pod's instances run and that differ from the newest one at most in scaling. */
+    public async findCurrentReferences({ id, spec, instances }: LivePod): Promise<ReadonlySet<string>> {
+        const newest = truncateVersion(spec.version);
+        const references = new Set(instances.map(({ specReference }) => specReference));
         const older = [...references].filter((reference) => truncateVersion(reference) !== newest);
         if (older.length === 0) return references;
         const versions = await this.listVersions("pod", id);
         // Both sides come from the same endpoint: the status leaves out empty objects that a version has, such as `placement`.
         const listed = versions.find((version) => truncateVersion(version) === newest);
-        const current = listed === undefined ? withoutVersion(spec) : await this.getVersion("pod", id, listed);
+        const current =
+            listed === undefined ? withoutVersion(spec.definition) : await this.getVersion("pod", id, listed);
         const isChanged = async (reference: string): Promise<boolean> => {
             const version = versions.find((other) => truncateVersion(other) === truncateVersion(reference));
             if (version === undefined) return true;
@@ -164,13 +251,11 @@ export class MarathonClient {
 
     /** Time stamps of the versions that the server keeps, the newest first. */
     public async listVersions(kind: DefinitionKind, id: string): Promise<string[]> {
-        const body = await this.readPath(versionsPath(kind, id));
-        const versions = Array.isArray(body) ? body : asObject(body)["versions"];
-        return Array.isArray(versions) ? versions.map(asString).sort().reverse() : [];
+        return (await this.read(versionsPath(kind, id), ANSWERS.versions[kind])).sort().reverse();
     }
 
     public async getVersion(kind: DefinitionKind, id: string, version: string): Promise<App> {
-        return withoutVersion(await this.readPath(`${versionsPath(kind, id)}/${version}`));
+        return withoutVersion(await this.read(`${versionsPath(kind, id)}/${version}`, definitionSchema));
     }
 
     /** Sends a change that starts a deployment. @param path without `force` */
@@ -257,13 +342,8 @@ export class MarathonClient {
         });
     }
 
-    public async listDeployments(): Promise<{ id: string; affectedApps: string[]; affectedPods: string[] }[]> {
-        const listTexts = (value: unknown): string[] => (Array.isArray(value) ? value.map(asString) : []);
-        return objectsIn(await this.readPath("/v2/deployments")).map(({ id, affectedApps, affectedPods }) => ({
-            id: asString(id),
-            affectedApps: listTexts(affectedApps),
-            affectedPods: listTexts(affectedPods),
-        }));
+    public listDeployments(): Promise<MarathonDeployment[]> {
+        return this.read("/v2/deployments", ANSWERS.deployments);
     }
 
     /** Starts a deployment that restores the previous version. @returns undefined when the given one has ended */
@@ -274,29 +354,24 @@ export class MarathonClient {
         return parseAccepted(answer);
     }
 
-    private async readQueue(id: string): Promise<JsonObject[]> {
-        const { status, body } = await this.http.requestJson("GET", "/v2/queue");
-        const queue = status === 200 ? objectsIn(asObject(body)["queue"]) : [];
-        return queue.filter(({ app, pod }) => asObject(app ?? pod)["id"] === id);
+    /** @param withOffers also lists each agent's last refused offer */
+    public async readQueue(withOffers = false): Promise<QueueEntry[]> {
+        return parseQueue(await this.readPath(`/v2/queue${withOffers ? "?embed=lastUnusedOffers" : ""}`));
     }
 
     /** How many instances wait for an agent, and why the latest offers were refused. */
     public async getQueueStatus(id: string): Promise<{ waiting: number; reasons: string[] }> {
-        const [item] = await this.readQueue(id);
-        const summary = asObject(item?.["processedOffersSummary"]);
+        const { waiting = 0, refusals = [] } = findQueueEntry(await this.readQueue(), id) ?? {};
         return {
-            waiting: asNumber(item?.["count"]),
-            reasons: objectsIn(summary["rejectSummaryLastOffers"])
-                .filter(({ declined }) => asNumber(declined) > 0)
-                .map(
-                    ({ reason, declined, processed }) =>
-                        `${asString(reason)} (${asNumber(declined)} of ${asNumber(processed)} offers)`,
-                ),
+            waiting,
+            reasons: refusals.map(
+                ({ reason, declined, processed }) => `${reason} (${declined} of ${processed} offers)`,
+            ),
         };
     }
 
     public getGroup(id: string): Promise<JsonObject | undefined> {
-        return this.readObject(`/v2/groups${id}`);
+        return this.find(`/v2/groups${id}`, definitionSchema);
     }
 
     public putGroup(id: string, settings: JsonObject, options: ChangeOptions = {}): Promise<Accepted> {

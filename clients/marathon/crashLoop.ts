@@ -6,7 +6,7 @@ const MIN_FAILURES = 3;
 
 export class CrashLoop {
     private readonly marks = new Set<string | undefined>();
-    private readonly causes = new Set<string>();
+    private readonly causes = new Set<string | undefined>();
     private firstAt: number | undefined;
     /** From the first failure to the last, while no new instance was healthy. */
     private durationMs = 0;

@@ -1,6 +1,5 @@
 /** Waits for deployments: until all instances of an app or pod run the new version and are healthy. */
 import { endWaitIfCancelled } from "../../common/cancellation";
-import { objectsIn } from "../../common/json";
 import type { Accepted } from "./changes";
 import type { DefinitionKind, MarathonClient } from "./client";
 import { CrashLoop } from "./crashLoop";
@@ -76,7 +75,7 @@ class Probation {
             this.start = undefined;
             return false;
         }
-        const hasAnswered = objectsIn(status.definition["healthChecks"]).some(({ protocol }) => protocol !== "COMMAND");
+        const hasAnswered = status.app?.healthChecks.some(({ protocol }) => protocol !== "COMMAND") === true;
         if (status.instances === 0 || hasAnswered) return true;
         this.start ??= { at: Date.now(), restartMark: status.restartMark };
         return Date.now() - this.start.at >= this.durationMs;

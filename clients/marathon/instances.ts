@@ -1,5 +1,5 @@
 /** The instances of an app or pod, of all versions. */
-import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import { isCurrentVersion, type LiveApp, type MarathonTask, type PodInstance } from "./answers";
 import { type DefinitionKind, type MarathonClient, truncateVersion } from "./client";
 import type { App } from "../../definitions/marathon";
 import { isTaskHealthy } from "./taskHealth";
@@ -9,7 +9,8 @@ export interface Instance {
     readonly id: string;
     /** Of its tasks in Mesos. They change with each start, which the id of a pod's instance does not. */
     readonly taskIds: readonly string[];
-    readonly version: string;
+    /** Undefined for one that only keeps its volumes. */
+    readonly version: string | undefined;
     /** The host name of its agent. */
     readonly host?: string | undefined;
     /** Whether its version differs from the newest one at most in scaling. */
@@ -28,44 +29,42 @@ const STATES: Readonly<Record<string, Instance["state"]>> = {
     DEGRADED: "unhealthy",
 };
 
-function stateOfTask(task: JsonObject, app: JsonObject): Instance["state"] {
-    const { state, healthCheckResults } = task;
-    if (state !== "TASK_RUNNING") return STATES[asString(state)] ?? "ended";
+function stateOfTask(task: MarathonTask, app: LiveApp): Instance["state"] {
+    if (task.state !== "TASK_RUNNING") return STATES[task.state] ?? "ended";
     // It gets no requests, but an update would count it as healthy and end one that does.
-    if (objectsIn(app["readinessCheckResults"]).some(({ taskId, ready }) => taskId === task["id"] && ready === false))
-        return "unhealthy";
-    if (objectsIn(healthCheckResults).length === 0) return "unchecked";
+    if (app.readinessCheckResults.some(({ taskId, ready }) => taskId === task.id && !ready)) return "unhealthy";
+    if (task.healthCheckResults.length === 0) return "unchecked";
     return isTaskHealthy(task, app) ? "healthy" : "unhealthy";
 }
 
-function stateOfPodInstance({ status, containers }: JsonObject): Instance["state"] {
-    const states = objectsIn(containers).map((container) => STATES[asString(container["status"])]);
-    return states.find((state) => state === "unreachable" || state === "ending") ?? STATES[asString(status)] ?? "ended";
+function stateOfPodInstance({ status, containers }: PodInstance): Instance["state"] {
+    const states = containers.map((container) => STATES[container.status]);
+    return states.find((state) => state === "unreachable" || state === "ending") ?? STATES[status] ?? "ended";
 }
 
 /** Marathon does not list instances that have never found an agent: they are only counted, in its queue. */
 export async function listInstances(client: MarathonClient, kind: DefinitionKind, id: string): Promise<Instance[]> {
     if (kind === "pod") {
-        const status = (await client.readObject(`/v2/pods${id}::status`)) ?? {};
-        const current = await client.findCurrentReferences(id, status);
-        return objectsIn(status["instances"]).map((instance) => ({
-            id: asString(instance["id"]),
-            taskIds: objectsIn(instance["containers"]).map(({ containerId }) => asString(containerId)),
-            version: truncateVersion(asString(instance["specReference"])),
-            host: asString(instance["agentHostname"]) || undefined,
-            isCurrent: current.has(asString(instance["specReference"])),
+        const pod = await client.readPod(id);
+        if (pod === undefined) return [];
+        const current = await client.findCurrentReferences(pod);
+        return pod.instances.map((instance) => ({
+            id: instance.id,
+            taskIds: instance.containers.flatMap(({ containerId }) => containerId ?? []),
+            version: truncateVersion(instance.specReference),
+            host: instance.agentHostname,
+            isCurrent: current.has(instance.specReference),
             state: stateOfPodInstance(instance),
         }));
     }
-    const app = asObject((await client.readObject(`/v2/apps${id}?embed=app.readiness`))?.["app"]);
-    const changedAt = asString(asObject(app["versionInfo"])["lastConfigChangeAt"]);
-    return objectsIn(app["tasks"]).map((task) => ({
-        id: asString(task["id"]),
-        taskIds: [asString(task["id"])],
-        version: truncateVersion(asString(task["version"])),
-        host: asString(task["host"]) || undefined,
-        // Only active tasks have a version.
-        isCurrent: asString(task["version"] ?? changedAt) >= changedAt,
+    const app = await client.readApp(id);
+    if (app?.tasks === undefined) return [];
+    return app.tasks.map((task) => ({
+        id: task.id,
+        taskIds: [task.id],
+        version: task.version && truncateVersion(task.version),
+        host: task.host,
+        isCurrent: isCurrentVersion(app, task.version),
         state: stateOfTask(task, app),
     }));
 }
@@ -78,7 +77,7 @@ export async function findServedDefinition(
 ): Promise<App | undefined> {
     const old = (await listInstances(client, kind, id))
         .filter(({ isCurrent }) => !isCurrent)
-        .sort((a, b) => b.version.localeCompare(a.version));
+        .sort((a, b) => (b.version ?? "").localeCompare(a.version ?? ""));
     const served = old.find(({ state }) => state === "healthy") ?? old.find(({ state }) => state === "unchecked");
     if (served === undefined) return undefined;
     const version = (await client.listVersions(kind, id)).find((other) => truncateVersion(other) === served.version);

@@ -2,7 +2,6 @@
  * Which stack owns which apps on a shared Marathon. Any field of an app would restart its tasks, so the record is an empty group for
  * each stack, whose `dependencies` list the apps. They order only a group's members (applicationDependencies in RootGroup.scala).
  */
-import { asObject, asString, objectsIn } from "../../common/json";
 
 const PREFIX = "/pulumi-mesos-owner.";
 
@@ -25,14 +24,11 @@ export const ownerGroupOf = (name: StackName, cluster: string): string => `${pre
 
 export const isOwnerGroup = (id: string): boolean => id.startsWith(PREFIX);
 
-/** @param root the root group, with its subgroups */
-export const listOwners = (root: unknown): Owner[] =>
-    objectsIn(asObject(root)["groups"])
-        .filter(({ id }) => isOwnerGroup(asString(id)))
-        .map(({ id, dependencies }) => ({
-            group: asString(id),
-            apps: new Set(Array.isArray(dependencies) ? dependencies.map(asString) : []),
-        }));
+/** @param groups those at the top */
+export const listOwners = (groups: readonly { id: string; dependencies: readonly string[] }[]): Owner[] =>
+    groups
+        .filter(({ id }) => isOwnerGroup(id))
+        .map(({ id, dependencies }) => ({ group: id, apps: new Set(dependencies) }));
 
 export const findOtherOwner = (owners: readonly Owner[], id: string, own: StackName): Owner | undefined =>
     owners.find(({ group, apps }) => apps.has(id) && !group.startsWith(prefixOf(own)));

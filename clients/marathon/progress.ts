@@ -1,5 +1,4 @@
 /** Describes how far a deployment has come, and why it takes so long. */
-import { objectsIn } from "../../common/json";
 import type { MarathonClient } from "./client";
 import type { AppStatus } from "./status";
 
@@ -48,19 +47,17 @@ function describeStandstill(running: number, old: number, { deployments }: AppSt
 }
 
 /** Marathon 1.11 can apply the answer of a reconciliation after a newer update. It does not check the health of such a task. */
-function describeSetBack({ definition }: AppStatus): string[] {
-    const isSetBack = objectsIn(definition["tasks"]).some(
-        ({ state, startedAt }) => state === "TASK_STARTING" && typeof startedAt === "string",
-    );
-    return isSetBack
+function describeSetBack({ app }: AppStatus): string[] {
+    const isSetBack = app?.tasks?.some(({ state, startedAt }) => state === "TASK_STARTING" && startedAt !== undefined);
+    return isSetBack === true
         ? ["Marathon lists a running task as starting until its next reconciliation, so run up again"]
         : [];
 }
 
 export function describeFailure(failure: AppStatus["lastFailure"]): string[] {
     if (failure === undefined) return [];
-    const { state, host, message } = failure;
-    return [`last failed task: ${state}${host === "" ? "" : ` on ${host}`}: ${message}`];
+    const { state, host, message = "no reason given" } = failure;
+    return [`last failed task: ${state}${host === undefined ? "" : ` on ${host}`}: ${message}`];
 }
 
 /** For tasks that Marathon takes for deployed, because they have started. */

@@ -1,5 +1,6 @@
 /** Asks the load balancers whether they serve apps. Deployments, `status` and `why` all judge by their answers. */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import * as z from "zod";
+import { listOf, parseAnswer } from "../answer";
 import { REPORT_PATH } from "../discoveryReport";
 import { requestText } from "../http/request";
 import type { Route } from "../ssh/connection";
@@ -13,14 +14,17 @@ export interface Balancers {
     readonly route?: Route | undefined;
 }
 
+const obstacleSchema = z.discriminatedUnion("kind", [
+    // A label, or another program on the load balancer's host, keeps a port from being served.
+    z.object({ kind: z.literal("refused"), text: z.string(), fix: z.string() }),
+    // Another app has one of its addresses.
+    z.object({ kind: z.literal("taken"), text: z.string(), holder: z.string() }),
+    // Tasks that Marathon takes for ready fail HAProxy's check.
+    z.object({ kind: z.literal("failing"), text: z.string(), portIndex: z.number() }),
+]);
+
 /** Why clients do not reach an app. It quotes no label's value, because the report needs no password. */
-export type Obstacle =
-    /** A label, or another program on the load balancer's host, keeps a port from being served. */
-    | { readonly kind: "refused"; readonly text: string; readonly fix: string }
-    /** Another app has one of its addresses. */
-    | { readonly kind: "taken"; readonly text: string; readonly holder: string }
-    /** Tasks that Marathon takes for ready fail HAProxy's check. */
-    | { readonly kind: "failing"; readonly text: string; readonly portIndex: number };
+export type Obstacle = z.infer<typeof obstacleSchema>;
 
 /** How one load balancer serves an app. */
 export interface AppServing {
@@ -43,11 +47,21 @@ export type BalancerAnswer = { readonly url: string } & (
 /** @param app @default - all apps that are not served */
 export type AskBalancers = (balancers: Balancers, app?: string) => Promise<BalancerAnswer[]>;
 
-const parseApp = ({ app, changedAt, served, obstacles }: JsonObject): AppServing => ({
-    app: asString(app),
-    changedAt: asString(changedAt),
-    served: served === undefined ? undefined : asNumber(served),
-    obstacles: objectsIn(obstacles) as unknown as Obstacle[],
+const reportSchema = z.object({
+    isOutdated: z.boolean().optional(),
+    isStarting: z.boolean().optional(),
+    group: z.string().optional(),
+    hasTls: z.boolean().optional(),
+    apps: z
+        .array(
+            z.object({
+                app: z.string(),
+                changedAt: z.string(),
+                served: z.number().optional(),
+                obstacles: listOf(obstacleSchema),
+            }),
+        )
+        .optional(),
 });
 
 async function askBalancer(url: string, route: Route, app: string | undefined): Promise<BalancerAnswer> {
@@ -58,12 +72,16 @@ async function askBalancer(url: string, route: Route, app: string | undefined): 
         // HAProxy redirects when the program that configures it does not answer.
         if (response.statusCode === 302) return { url, kind: "dead", reason: "pulumi-mesos-balance does not run" };
         if (response.statusCode !== 200) return { url, kind: "dead", reason: `HTTP ${response.statusCode}` };
-        const { isOutdated, isStarting, group, hasTls, apps } = asObject(JSON.parse(text));
-        if (apps === undefined) return { url, kind: "old" };
+        const { isOutdated, isStarting, group, hasTls, apps } = parseAnswer(
+            reportSchema,
+            JSON.parse(text),
+            "its report",
+        );
+        if (apps === undefined || group === undefined) return { url, kind: "old" };
         if (isOutdated === true || isStarting === true)
             return { url, kind: "dead", reason: "it does not follow Marathon's apps" };
-        const facts = { group: asString(group), certificates: hasTls === true ? ["any"] : [] };
-        return { url, kind: "serving", facts, apps: objectsIn(apps).map(parseApp) };
+        const facts = { group, certificates: hasTls === true ? ["any"] : [] };
+        return { url, kind: "serving", facts, apps };
     } catch (error) {
         return { url, kind: "dead", reason: (error as Error).message };
     }

@@ -1,5 +1,4 @@
 /** Decides, during one deployment of an app, whether the load balancers serve its new tasks. */
-import { asNumber, asObject, asString, objectsIn } from "../../common/json";
 import { adviseOn, type AppServing, type BalancerAnswer, listDead, nameBalancer, type Obstacle } from "./serving";
 import { truncateVersion } from "./client";
 import type { AppStatus } from "./status";
@@ -36,10 +35,9 @@ const explain = (obstacle: Obstacle): string =>
     `the load balancers do not serve it: ${obstacle.text}\n  fix: ${adviseOn(obstacle)}`;
 
 /** A task that has passed such a check has started. Any other may still be about to listen. */
-const hasCheckOn = ({ definition }: AppStatus, index: number): boolean =>
-    objectsIn(definition["healthChecks"]).some(
-        ({ protocol, port, portIndex }) =>
-            protocol !== "COMMAND" && port === undefined && asNumber(portIndex) === index,
+const hasCheckOn = ({ app }: AppStatus, index: number): boolean =>
+    (app?.healthChecks ?? []).some(
+        ({ protocol, port, portIndex }) => protocol !== "COMMAND" && port === undefined && portIndex === index,
     );
 
 export class ServingWatch {
@@ -67,7 +65,7 @@ export class ServingWatch {
     public async judge(status: AppStatus, isComplete: boolean): Promise<ServingVerdict> {
         if (status.instances === 0) return { kind: "served" };
         const answers = await this.target.ask();
-        const changedAt = truncateVersion(asString(asObject(status.definition["versionInfo"])["lastConfigChangeAt"]));
+        const changedAt = truncateVersion(status.app?.versionInfo?.lastConfigChangeAt ?? "");
         const views = answers
             .filter((answer) => answer.kind === "serving")
             .map(({ url, apps }) => ({

@@ -1,5 +1,6 @@
 /** The status of apps and pods, read from Marathon's answers into one form. */
-import { asNumber, asString, isObject, type JsonObject, asObject, objectsIn } from "../../common/json";
+import type { JsonObject } from "../../common/json";
+import { isCurrentVersion, type LiveApp, type LivePod, type PodInstance } from "./answers";
 import { healthResultsOf, isTaskHealthy } from "./taskHealth";
 
 /** Instances of the newest version alone. */
@@ -13,6 +14,8 @@ export interface NewestVersion {
 /** The status of an app or a pod. The numbers count instances of all versions. */
 export interface AppStatus {
     readonly definition: JsonObject;
+    /** The whole answer. @default - it is a pod */
+    readonly app?: LiveApp;
     readonly version: string;
     /** The declared number. */
     readonly instances: number;
@@ -32,124 +35,92 @@ export interface AppStatus {
     /** The last failed task of the newest version. */
     readonly lastFailure?: {
         readonly state: string;
-        readonly message: string;
-        readonly host: string;
-        readonly taskId?: string;
+        readonly message: string | undefined;
+        readonly host?: string | undefined;
+        readonly taskId?: string | undefined;
     };
 }
 
-/** Ids of the objects in a list. */
-export function listIds(value: unknown): string[] {
-    return objectsIn(value)
-        .map(({ id }) => asString(id))
-        .filter((id) => id !== "");
-}
-
 /** Reads the newest version from the tasks, or from their statistics where the answer has no tasks. */
-function parseNewest(app: JsonObject, changedAt: string, hasChecks: boolean): NewestVersion | undefined {
-    if (Array.isArray(app["tasks"]) && changedAt !== "") return countNewest(app, changedAt, hasChecks);
-    const stats = app["tasksStats"] ?? app["taskStats"];
-    if (!isObject(stats)) return undefined;
-    const latest = asObject(stats["withLatestConfig"]);
-    const counts = asObject(asObject(latest["stats"])["counts"]);
-    const running = asNumber(counts["running"]);
-    return { running, healthy: hasChecks ? asNumber(counts["healthy"]) : running, causes: [] };
-}
-
-/** @param changedAt time of the last change that was more than a scaling */
-function countNewest(app: JsonObject, changedAt: string, hasChecks: boolean): NewestVersion {
-    const tasks = objectsIn(app["tasks"]).filter(
-        ({ version, state }) => asString(version) >= changedAt && state === "TASK_RUNNING",
-    );
-    const healthy = tasks.filter((task) => isTaskHealthy(task, app));
+function countNewest(app: LiveApp): NewestVersion | undefined {
+    const hasChecks = app.healthChecks.length > 0;
+    if (app.tasks === undefined || app.versionInfo === undefined) {
+        const statistics = app.tasksStats ?? app.taskStats;
+        // They leave out a version without tasks.
+        const { running, healthy } = statistics?.withLatestConfig?.stats.counts ?? { running: 0, healthy: 0 };
+        return statistics && { running, healthy: hasChecks ? healthy : running, causes: [] };
+    }
+    const tasks = app.tasks.filter(({ version, state }) => state === "TASK_RUNNING" && isCurrentVersion(app, version));
     const causes = tasks
         .flatMap(healthResultsOf)
-        .filter(({ alive }) => alive !== true)
-        .map(({ lastFailureCause }) => asString(lastFailureCause))
-        .filter((cause) => cause !== "");
+        .flatMap(({ alive, lastFailureCause }) => (alive ? [] : (lastFailureCause ?? [])));
     return {
         running: tasks.length,
-        healthy: hasChecks ? healthy.length : tasks.length,
+        healthy: hasChecks ? tasks.filter((task) => isTaskHealthy(task, app)).length : tasks.length,
         causes: [...new Set(causes)],
     };
 }
 
 /** Marathon keeps the results of tasks that have ended. */
-function countUnready({ readinessCheckResults, tasks }: JsonObject): number {
-    const isListed = (id: unknown): boolean =>
-        tasks === undefined || objectsIn(tasks).some((task) => task["id"] === id && task["state"] === "TASK_RUNNING");
-    return objectsIn(readinessCheckResults).filter(({ ready, taskId }) => ready === false && isListed(taskId)).length;
+function countUnready({ readinessCheckResults, tasks }: LiveApp): number {
+    const isListed = (id: string): boolean =>
+        tasks?.some((task) => task.id === id && task.state === "TASK_RUNNING") ?? true;
+    return readinessCheckResults.filter(({ ready, taskId }) => !ready && isListed(taskId)).length;
 }
 
-/** @param app as `GET /v2/apps` returns it */
-export function parseAppStatus(app: JsonObject): AppStatus {
-    const hasChecks = objectsIn(app["healthChecks"]).length > 0;
-    const changedAt = asString(asObject(app["versionInfo"])["lastConfigChangeAt"]);
-    const { lastTaskFailure: failure } = app;
-    const { version = changedAt, state, message, host, taskId } = asObject(failure);
-    const running = asNumber(app["tasksRunning"]);
-    const miscounted = objectsIn(app["tasks"]).filter(
-        (task) =>
-            isTaskHealthy(task, app) && objectsIn(task["healthCheckResults"]).some(({ alive }) => alive === false),
+export function summarizeApp(app: LiveApp): AppStatus {
+    const { tasks = [], tasksRunning: running, lastTaskFailure: failure } = app;
+    const miscounted = tasks.filter(
+        (task) => isTaskHealthy(task, app) && task.healthCheckResults.some(({ alive }) => !alive),
     ).length;
     return {
-        definition: app,
-        version: asString(app["version"]),
-        instances: asNumber(app["instances"]),
+        definition: app.definition,
+        app,
+        version: app.version,
+        instances: app.instances,
         running,
-        healthy: hasChecks ? asNumber(app["tasksHealthy"]) + miscounted : running,
-        unhealthy: asNumber(app["tasksUnhealthy"]) - miscounted,
+        healthy: app.healthChecks.length > 0 ? app.tasksHealthy + miscounted : running,
+        unhealthy: app.tasksUnhealthy - miscounted,
         unready: countUnready(app),
-        hosts: objectsIn(app["tasks"])
-            .filter((task) => task["state"] === "TASK_RUNNING")
-            .map((task) => asString(task["host"])),
-        deployments: listIds(app["deployments"]),
-        newest: parseNewest(app, changedAt, hasChecks),
-        restartMark: asString(asObject(failure)["taskId"]),
+        hosts: tasks.flatMap(({ state, host }) => (state === "TASK_RUNNING" ? (host ?? []) : [])),
+        deployments: app.deployments,
+        newest: countNewest(app),
+        restartMark: failure?.taskId,
         lastFailure:
-            isObject(failure) && asString(version) >= changedAt
-                ? {
-                      state: asString(state),
-                      message: asString(message),
-                      host: asString(host),
-                      taskId: asString(taskId) || undefined,
-                  }
+            failure && isCurrentVersion(app, failure.version)
+                ? { state: failure.state, message: failure.message, host: failure.host, taskId: failure.taskId }
                 : undefined,
     };
 }
 
 /**
- * @param status as `GET /v2/pods/…::status` returns it
  * @param deployments ids of the deployments that are changing it
  * @param isCurrent whether the version with this reference is the newest one, or differs from it only in scaling
  */
-export function parsePodStatus(
-    status: JsonObject,
+export function summarizePod(
+    { spec, instances, terminationHistory: [failure] }: LivePod,
     deployments: readonly string[],
     isCurrent: (reference: string) => boolean,
 ): AppStatus {
-    const spec = asObject(status["spec"]);
-    const instances = objectsIn(status["instances"]);
-    const newest = instances.filter(({ specReference }) => isCurrent(asString(specReference)));
-    const countIn = (all: readonly JsonObject[], state: string): number =>
-        all.filter((instance) => instance["status"] === state).length;
+    const newest = instances.filter(({ specReference }) => isCurrent(specReference));
+    const countIn = (all: readonly PodInstance[], state: string): number =>
+        all.filter(({ status }) => status === state).length;
     const healthy = countIn(newest, "STABLE");
     const unhealthy = countIn(newest, "DEGRADED");
-    const [failure] = objectsIn(status["terminationHistory"]);
     return {
-        definition: spec,
-        version: asString(spec["version"]),
-        instances: asNumber(asObject(spec["scaling"])["instances"]),
+        definition: spec.definition,
+        version: spec.version,
+        instances: spec.scaling.instances,
         running: countIn(instances, "STABLE") + countIn(instances, "DEGRADED"),
         healthy,
         unhealthy,
         deployments,
-        hosts: instances.map(({ agentHostname }) => asString(agentHostname)),
+        hosts: instances.flatMap(({ agentHostname }) => agentHostname ?? []),
         newest: { running: healthy + unhealthy, healthy, causes: [] },
         restartMark: newest
-            .flatMap(({ containers }) => objectsIn(containers).map(({ containerId }) => asString(containerId)))
+            .flatMap(({ containers }) => containers.map(({ containerId }) => containerId))
             .sort()
             .join(),
-        lastFailure: failure && { state: "terminated", message: asString(failure["message"]), host: "" },
+        lastFailure: failure && { state: "terminated", message: failure.message },
     };
 }

@@ -1,5 +1,4 @@
 /** Where to look for the cause when an app or pod is not healthy. */
-import { asObject, asString, objectsIn } from "../../common/json";
 import type { MarathonClient } from "./client";
 import { healthResultsOf } from "./taskHealth";
 
@@ -9,20 +8,21 @@ const MAX_AGENTS = 8;
  * @returns the ids of a few agents: that of the last failure, and those of instances that are not healthy. Empty if Marathon does not answer.
  */
 export async function listSuspectAgents(
-    marathon: Pick<MarathonClient, "readObject">,
+    marathon: Pick<MarathonClient, "readApp" | "readPod">,
     kind: "app" | "pod",
     id: string,
 ): Promise<string[]> {
-    const path = kind === "app" ? `/v2/apps${id}` : `/v2/pods${id}::status`;
-    const { app, instances } = asObject(await marathon.readObject(path).catch(() => undefined));
-    const { tasks, lastTaskFailure } = asObject(app);
-    const unhealthy = objectsIn(tasks).filter((task) => {
+    const app = kind === "app" ? await marathon.readApp(id).catch(() => undefined) : undefined;
+    const pod = kind === "pod" ? await marathon.readPod(id).catch(() => undefined) : undefined;
+    const unhealthy = (app?.tasks ?? []).filter((task) => {
         const results = healthResultsOf(task);
-        return results.length === 0 || results.some(({ alive }) => alive !== true);
+        return results.length === 0 || results.some(({ alive }) => !alive);
     });
-    const unstable = objectsIn(instances).filter(({ status }) => status !== "STABLE");
-    const ids = [asObject(lastTaskFailure), ...unhealthy, ...unstable].map(({ slaveId, agentId }) =>
-        asString(slaveId ?? agentId),
-    );
-    return [...new Set(ids)].filter((one) => one !== "").slice(0, MAX_AGENTS);
+    const unstable = (pod?.instances ?? []).filter(({ status }) => status !== "STABLE");
+    const ids = [
+        app?.lastTaskFailure?.slaveId,
+        ...unhealthy.map(({ slaveId }) => slaveId),
+        ...unstable.map(({ agentId }) => agentId),
+    ];
+    return [...new Set(ids)].filter((one) => one !== undefined).slice(0, MAX_AGENTS);
 }

@@ -1,8 +1,10 @@
 /** The tasks of apps and pods on one agent, and how to move them before a drain. */
-import { asString, type JsonObject, asObject, objectsIn } from "../../common/json";
+import { groupBy } from "../../common/groupBy";
+import type { JsonObject } from "../../common/json";
 import type { Accepted, ChangeOptions } from "./changes";
 import { type DefinitionKind, type MarathonClient, withoutVersion } from "./client";
 import { classifyChange, instancesOf } from "../../definitions/marathon";
+import { withInstances } from "../../definitions/marathon/upgrade";
 
 /** The tasks of an app or pod on an agent. */
 export interface TasksOnAgent {
@@ -19,21 +21,16 @@ export class MarathonTasks {
     public constructor(private readonly client: MarathonClient) {}
 
     public async listOnAgent(agentId: string): Promise<TasksOnAgent[]> {
-        const [tasks, pods] = await Promise.all([
-            this.client.readPath("/v2/tasks"),
-            this.client.readPath("/v2/pods/::status"),
-        ]);
-        const apps = new Map<string, string[]>();
-        for (const { appId, id, slaveId, state } of objectsIn(asObject(tasks)["tasks"]))
-            if (slaveId === agentId && ACTIVE_STATES.has(asString(state)))
-                apps.set(asString(appId), [...(apps.get(asString(appId)) ?? []), asString(id)]);
-        const appTasks = [...apps].map(([id, ids]) => ({ kind: "app" as const, id, tasks: ids }));
-        const podTasks = objectsIn(pods).map(({ id, instances }) => ({
+        const [all, pods] = await Promise.all([this.client.listTasks(), this.client.listPods()]);
+        const active = all.filter(({ slaveId, state }) => slaveId === agentId && ACTIVE_STATES.has(state));
+        const appTasks = Array.from(
+            groupBy(active, ({ appId }) => appId),
+            ([id, tasks]) => ({ kind: "app" as const, id, tasks: tasks.map((task) => task.id) }),
+        );
+        const podTasks = pods.map(({ id, instances }) => ({
             kind: "pod" as const,
-            id: asString(id),
-            tasks: objectsIn(instances)
-                .filter((instance) => instance["agentId"] === agentId)
-                .map((instance) => asString(instance["id"])),
+            id,
+            tasks: instances.filter((instance) => instance.agentId === agentId).map((instance) => instance.id),
         }));
         return [...appTasks, ...podTasks.filter(({ tasks: ids }) => ids.length > 0)];
     }
@@ -43,11 +40,9 @@ export class MarathonTasks {
      * @param definition as the server returns it
      */
     public scaleTo(kind: DefinitionKind, definition: JsonObject, instances: number): Promise<Accepted> {
-        const id = asString(definition["id"]);
-        const body =
-            kind === "app"
-                ? { instances }
-                : { ...withoutVersion(definition), scaling: { ...asObject(definition["scaling"]), instances } };
+        const live = withoutVersion(definition);
+        const { id } = live;
+        const body = kind === "app" ? { instances } : withInstances(live, instances);
         return this.client.startDeployment(`scaling ${id}`, "PUT", `/v2/${kind}s${id}`, body);
     }
 

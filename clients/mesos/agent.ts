@@ -1,13 +1,15 @@
 /** A client for the operator API of one agent: its tasks, what they use, and their output. */
 import { posix } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import * as z from "zod";
 import { UnreachableError, UserError } from "../../common/errors";
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import { listOf, parseAnswer } from "../answer";
 import type { Credential } from "../credential";
 import { listAgentLogins, OPERATOR } from "./agentLogin";
 import { roundAmount } from "../../definitions/mesos/amounts";
+import { idSchema } from "./messages";
 import { type MesosResponse, type MesosTransport, requestMesos } from "./request";
-import { idOf, type MesosTask, parseTaskListing, type TaskAmounts, type TaskListing } from "./tasks";
+import { type MesosTask, stateSchema, type TaskAmounts, type TaskListing } from "./tasks";
 
 /** An agent knows a reader's login, but its access rules do not allow the call. */
 export class ReaderRefusedError extends UserError {}
@@ -47,28 +49,62 @@ const MIB = 2 ** 20;
 export const containerKeyOf = (task: Pick<MesosTask, "frameworkId" | "executorId" | "nestedContainerId">): string =>
     task.nestedContainerId ?? `${task.frameworkId} ${task.executorId}`;
 
-const positive = (value: unknown): number | undefined => (asNumber(value) > 0 ? asNumber(value) : undefined);
-const toMiB = (bytes: unknown): number | undefined => positive(bytes) && Math.round(asNumber(bytes) / MIB);
+/** Each isolator adds its own fields. */
+const statisticsSchema = z
+    .object({
+        timestamp: z.number(),
+        cpus_user_time_secs: z.number(),
+        cpus_system_time_secs: z.number(),
+        cpus_limit: z.number(),
+        mem_rss_bytes: z.number(),
+        mem_total_bytes: z.number(),
+        mem_limit_bytes: z.number(),
+    })
+    .partial();
 
-function cpuSecOf({ cpus_user_time_secs: user, cpus_system_time_secs: system }: JsonObject): number | undefined {
-    return user === undefined ? undefined : asNumber(user) + asNumber(system);
-}
+type Statistics = z.infer<typeof statisticsSchema>;
 
-/** @param before the container's earlier `ResourceStatistics`; empty if it is new */
-function compareStatistics(before: JsonObject, now: JsonObject): ContainerUse {
+const containerSchema = z.object({
+    container_id: idSchema,
+    // Nested containers have neither.
+    framework_id: idSchema.optional(),
+    executor_id: idSchema.optional(),
+    resource_statistics: statisticsSchema.default({}),
+});
+
+const ANSWERS = {
+    all: z.object({ get_state: stateSchema("all") }),
+    held: z.object({ get_state: stateSchema("held") }),
+    // Without containers, the answer has only its type (src/internal/evolve.cpp of Mesos).
+    containers: z.object({ get_containers: z.object({ containers: listOf(containerSchema) }).prefault({}) }),
+    flags: z.object({
+        get_flags: z.object({ flags: listOf(z.object({ name: z.string(), value: z.string().optional() })) }),
+    }),
+    files: z.object({
+        list_files: z
+            .object({ file_infos: listOf(z.object({ path: z.string(), size: z.coerce.number().optional() })) })
+            .prefault({}),
+    }),
+    file: z.object({ read_file: z.object({ size: z.coerce.number(), data: z.string().default("") }) }),
+};
+
+const toMiB = (bytes: number | undefined): number | undefined => (bytes ? Math.round(bytes / MIB) : undefined);
+
+const cpuSecOf = ({ cpus_user_time_secs: user, cpus_system_time_secs: system = 0 }: Statistics): number | undefined =>
+    user === undefined ? undefined : user + system;
+
+/** @param before empty if the container is new */
+function compareStatistics(before: Statistics, now: Statistics): ContainerUse {
     const [start, end] = [cpuSecOf(before), cpuSecOf(now)];
-    const seconds = asNumber(now["timestamp"]) - asNumber(before["timestamp"]);
+    const seconds = (now.timestamp ?? NaN) - (before.timestamp ?? NaN);
     const isMeasured = start !== undefined && end !== undefined && seconds > 0;
     return {
         used: {
             cpus: isMeasured ? roundAmount(Math.max(0, end - start) / seconds) : undefined,
             // The total includes the page cache, which the kernel frees before it ends a task.
-            memMiB: toMiB(now["mem_rss_bytes"]) ?? toMiB(now["mem_total_bytes"]),
+            memMiB: toMiB(now.mem_rss_bytes) ?? toMiB(now.mem_total_bytes),
         },
-        limits: {
-            cpus: positive(now["cpus_limit"]) && roundAmount(asNumber(now["cpus_limit"])),
-            memMiB: toMiB(now["mem_limit_bytes"]),
-        },
+        limits: { cpus: now.cpus_limit ? roundAmount(now.cpus_limit) : undefined, memMiB: toMiB(now.mem_limit_bytes) },
     };
 }
 
@@ -111,12 +147,12 @@ export class AgentClient {
      * @returns undefined for HTTP 404
      * @throws {UnreachableError} when the agent does not answer, or is recovering
      */
-    private async call(type: string, parts: object = {}): Promise<JsonObject | undefined> {
+    private async call<T>(type: string, schema: z.ZodType<T>, parts: object = {}): Promise<T | undefined> {
         const subject = `the agent on ${this.agent.host}`;
         const { status, body } = await this.post({ type, ...parts }).catch((error: unknown) => {
             throw new UnreachableError(`${subject} does not answer (${(error as Error).message})`);
         });
-        if (status === 200) return asObject(JSON.parse(body));
+        if (status === 200) return parseAnswer(schema, JSON.parse(body), `the answer of ${subject} to ${type}`);
         if (status === 404) return undefined;
         if (status === 503) throw new UnreachableError(`${subject} is still starting`);
         if (status === 401 || status === 403) throw this.explainRefusal(subject, status);
@@ -125,26 +161,21 @@ export class AgentClient {
 
     /** @param which `all` has the ended ones that it remembers, which a new leading master does not; `held` only those whose end is not acknowledged */
     public async listTasks(which: "all" | "held" = "all"): Promise<TaskListing> {
-        const answer = await this.call("GET_STATE");
-        if (answer?.["get_state"] === undefined)
-            throw new UserError(`the agent on ${this.agent.host} does not list its tasks`);
-        if (which === "all") return parseTaskListing(answer);
-        const state = asObject(answer["get_state"]);
-        const held = { ...asObject(state["get_tasks"]), completed_tasks: [] };
-        return parseTaskListing({ get_state: { ...state, get_tasks: held } });
+        const answer = await this.call("GET_STATE", ANSWERS[which]);
+        if (answer === undefined) throw new UserError(`the agent on ${this.agent.host} does not list its tasks`);
+        return answer.get_state;
     }
 
-    private async readStatistics(): Promise<Map<string, JsonObject>> {
-        const answer = await this.call("GET_CONTAINERS", { get_containers: { show_nested: true } });
+    private async readStatistics(): Promise<Map<string, Statistics>> {
+        const answer = await this.call("GET_CONTAINERS", ANSWERS.containers, { get_containers: { show_nested: true } });
         return new Map(
-            objectsIn(asObject(answer?.["get_containers"])["containers"]).map((container) => {
-                const executorId = idOf(container["executor_id"]);
-                const key = containerKeyOf({
-                    frameworkId: idOf(container["framework_id"]),
-                    executorId,
-                    nestedContainerId: executorId === "" ? idOf(container["container_id"]) : undefined,
-                });
-                return [key, asObject(container["resource_statistics"])];
+            answer?.get_containers.containers.map((container) => {
+                const { framework_id: frameworkId, executor_id: executorId } = container;
+                const key =
+                    frameworkId && executorId
+                        ? containerKeyOf({ frameworkId, executorId, nestedContainerId: undefined })
+                        : container.container_id;
+                return [key, container.resource_statistics];
             }),
         );
     }
@@ -158,8 +189,8 @@ export class AgentClient {
     }
 
     private async readWorkDir(): Promise<string> {
-        const flags = objectsIn(asObject((await this.call("GET_FLAGS"))?.["get_flags"])["flags"]);
-        return asString(flags.find(({ name }) => name === "work_dir")?.["value"]);
+        const answer = await this.call("GET_FLAGS", ANSWERS.flags);
+        return answer?.get_flags.flags.find(({ name }) => name === "work_dir")?.value ?? "";
     }
 
     /** The paths are those of src/slave/paths.cpp in Mesos. Each start of a pod has the same executor, and only its latest a virtual path. */
@@ -179,10 +210,12 @@ export class AgentClient {
 
     /** The size of both streams of a task, with their rotated files. */
     public async measureOutputMiB(task: MesosTask): Promise<number> {
-        const answer = await this.call("LIST_FILES", { list_files: { path: await this.findSandbox(task) } });
-        return objectsIn(asObject(answer?.["list_files"])["file_infos"])
-            .filter(({ path }) => /\/std(out|err)(\.\d+)?$/.test(asString(path)))
-            .reduce((sum, { size }) => sum + Number(size ?? 0) / MIB, 0);
+        const answer = await this.call("LIST_FILES", ANSWERS.files, {
+            list_files: { path: await this.findSandbox(task) },
+        });
+        return (answer?.list_files.file_infos ?? [])
+            .filter(({ path }) => /\/std(out|err)(\.\d+)?$/.test(path))
+            .reduce((sum, { size = 0 }) => sum + size / MIB, 0);
     }
 
     /**
@@ -197,9 +230,7 @@ export class AgentClient {
     ): Promise<FilePart | undefined> {
         const path = `${await this.findSandbox(task)}/${file}`;
         // Unlike /files/read, this call encodes the bytes, so a part may end within a character.
-        const answer = await this.call("READ_FILE", { read_file: { path, offset, length } });
-        if (answer === undefined) return undefined;
-        const { size, data } = asObject(answer["read_file"]);
-        return { size: Number(size ?? 0), data: Buffer.from(asString(data), "base64") };
+        const answer = await this.call("READ_FILE", ANSWERS.file, { read_file: { path, offset, length } });
+        return answer && { size: answer.read_file.size, data: Buffer.from(answer.read_file.data, "base64") };
     }
 }

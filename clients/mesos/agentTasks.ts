@@ -1,7 +1,8 @@
 /** The tasks of a few agents. A master cannot select tasks by agent or by app, and its whole list has 2 kB for each. */
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
-import { asNumber, asObject, asString, objectsIn } from "../../common/json";
 import type { AgentClient } from "./agent";
+import { readAgent } from "./agentList";
+import type { MasterPages } from "./messages";
 import type { TaskListing } from "./tasks";
 
 /** Up to this size, the master's whole list is read: it also has the tasks of agents that are gone. */
@@ -14,16 +15,14 @@ export type ListedAgent = TaskListing["agents"][number];
 
 /** Agents that are not registered, or do not answer, are left out. */
 export async function readAgentTasks(
-    masters: { readPath(path: string): Promise<unknown> },
+    masters: MasterPages,
     agentIds: readonly string[],
     connect: (agent: ListedAgent) => Pick<AgentClient, "listTasks">,
 ): Promise<TaskListing> {
     const read = async (id: string): Promise<TaskListing[]> => {
-        const { slaves } = asObject(await masters.readPath(`/slaves?slave_id=${encodeURIComponent(id)}`));
-        const { hostname, pid, port } = objectsIn(slaves).find((one) => one["id"] === id) ?? {};
-        const address = /@(.*):\d+$/.exec(asString(pid))?.[1];
-        if (address === undefined) return [];
-        const agent = { id, hostname: asString(hostname), address, port: asNumber(port) };
+        const registered = await readAgent(masters, id);
+        if (registered === undefined) return [];
+        const agent = { id, hostname: registered.hostname, address: registered.address, port: registered.port };
         return [{ ...(await agentRequests.run(() => connect(agent).listTasks())), agents: [agent] }];
     };
     const listings = (await Promise.all(Array.from(new Set(agentIds), (id) => read(id).catch(() => [])))).flat();

@@ -2,37 +2,21 @@
 import { noteChange } from "../../common/changeTracker";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UnreachableError, UserError } from "../../common/errors";
-import { asObject, asString, type Json, type JsonObject, objectsIn } from "../../common/json";
 import { SharedReads } from "../../common/sharedReads";
 import { pollUntil } from "../../common/poll";
 import type { Credential } from "../credential";
-import { AgentClient } from "./agent";
-import { agentRequests, MAX_AGENTS_OF_SMALL_SITE } from "./agentTasks";
-import { parseDurationSec } from "./flagRules";
-import { type Leader, LeaderFinder, type MasterAddress } from "./leader";
-import { changeInTurn, windowsIn, withoutMachine } from "./maintenance";
-import { type MasterHealth, readMasterHealth } from "./masterHealth";
 import { RequestError } from "../http/request";
+import { AgentClient } from "./agent";
+import { readAgent } from "./agentList";
+import { agentRequests, MAX_AGENTS_OF_SMALL_SITE } from "./agentTasks";
+import { type Leader, LeaderFinder, type MasterAddress } from "./leader";
+import { changeInTurn, getWindows, type Window, withoutMachine } from "./maintenance";
+import { type MasterHealth, type Pings, readMasterHealth, readPings } from "./masterHealth";
+import { type Agent, getAgents, getFrameworks, type OperatorApi } from "./operator";
 import { type MesosRequest, type MesosResponse, type MesosTransport, requestMesos } from "./request";
-import { readDrainLabels } from "./tasks";
+import { getTasks, type MesosTask } from "./tasks";
 
-export type { MasterAddress, MasterHealth };
-
-export interface Agent {
-    readonly id: string;
-    readonly hostname: string;
-    readonly active: boolean;
-    readonly deactivated: boolean;
-    readonly drain: "DRAINING" | "DRAINED" | undefined;
-    /** Changes with every registration. */
-    readonly registration: string;
-    /** Of Mesos, e.g. "1.11.0". */
-    readonly version?: string;
-    /** All of them, with reservations and volumes, in the form of the operator API. */
-    readonly resources?: readonly JsonObject[];
-    /** With its attributes and fault domain, in the same form. */
-    readonly info?: JsonObject;
-}
+export type { Agent, MasterAddress, MasterHealth, OperatorApi, Pings };
 
 /** A task that has not ended, or whose end its framework has not acknowledged. */
 export interface HeldTask {
@@ -51,22 +35,9 @@ export interface HeldTask {
 export interface Framework {
     readonly id: string;
     readonly name: string;
-    readonly principal: string;
+    readonly principal: string | undefined;
     /** Number of tasks that have not ended. */
     readonly tasks: number;
-}
-
-/** How the master notices a lost agent. */
-export interface Pings {
-    /** Also the time between two pings. */
-    readonly timeoutSec: number;
-    /** After so many in a row, the agent is unreachable. */
-    readonly maxTimeouts: number;
-}
-
-export interface OperatorApi {
-    /** Sends a call to the leader. @returns its answer; an empty object when there is none */
-    callOperatorApi(type: string, parts: object): Promise<Record<string, Json>>;
 }
 
 export interface MesosClient {
@@ -100,50 +71,10 @@ const notServingError = ({ name }: MasterAddress, { status, body }: MesosRespons
         `master ${name} leads, but does not serve: HTTP ${status} ${body.trim().slice(0, 200)}\n  fix: it restarts by itself after masters.registryFetchTimeoutSec; if a quorum of masters runs, \`pulumi-mesos ssh ${name} systemctl restart mesos-master\` is faster`,
     );
 
-interface ApiAgent {
-    readonly agent_info: { readonly id: { readonly value: string }; readonly hostname: string };
-    readonly active: boolean;
-    readonly version?: string;
-    /** E.g. "slave(1)@10.0.0.1:5051". */
-    readonly pid?: string;
-    readonly deactivated?: boolean;
-    readonly total_resources?: readonly JsonObject[];
-    readonly drain_info?: { readonly state: "DRAINING" | "DRAINED" };
-    readonly registered_time?: { readonly nanoseconds: number };
-    readonly reregistered_time?: { readonly nanoseconds: number };
-}
-
-function toAgent(agent: ApiAgent): Agent {
-    const { id, hostname } = agent.agent_info;
-    const registeredNs = (agent.reregistered_time ?? agent.registered_time)?.nanoseconds ?? 0;
-    return {
-        id: id.value,
-        hostname,
-        active: agent.active,
-        deactivated: agent.deactivated ?? false,
-        drain: agent.drain_info?.state,
-        registration: `${id.value} ${registeredNs}`,
-        resources: agent.total_resources,
-        info: agent.agent_info,
-        ...(agent.version !== undefined && { version: agent.version }),
-    };
-}
-
-interface ApiFramework {
-    readonly framework_info: {
-        readonly id: { readonly value: string };
-        readonly name: string;
-        readonly principal?: string;
-    };
-}
-
-interface ApiTask {
-    readonly framework_id: { readonly value: string };
-    readonly agent_id: { readonly value: string };
-    readonly task_id: { readonly value: string };
-    readonly labels?: unknown;
-    readonly state: string;
-}
+const toHeldTask = (
+    { id, frameworkId, state, isService, schedulerHost }: MesosTask,
+    frameworks: ReadonlyMap<string, string>,
+): HeldTask => ({ id, framework: frameworks.get(frameworkId) ?? frameworkId, state, isService, schedulerHost });
 
 export interface MesosClientOptions extends Pick<MesosTransport, "route" | "tls" | "answerMs"> {
     /** For masters that do not accept the current credential yet. @default - none */
@@ -156,9 +87,7 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
     private readonly leaders: LeaderFinder;
     private readonly calls = new ConcurrencyLimit(MAX_PARALLEL_CALLS);
     private readonly reads = new SharedReads<unknown>();
-    /** Hundreds of waiting hosts share each answer, and so its conversion. */
-    private readonly agentLists = new WeakMap<readonly ApiAgent[], readonly Agent[]>();
-    private lastAgents: readonly ApiAgent[] = [];
+    private lastAgents: readonly Agent[] = [];
 
     public constructor(
         private readonly masters: readonly MasterAddress[],
@@ -220,17 +149,13 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
         throw new UserError(`${type} on master ${master.name}: HTTP ${status} ${body.trim().slice(0, 500)}`);
     }
 
-    private async callForJson(type: string, parts: object = {}): Promise<unknown> {
+    /** Other callers may get the same answer to a read, so it must not be changed. */
+    public async callOperatorApi(type: string, parts: object): Promise<unknown> {
         const call = async (): Promise<unknown> => {
             const body = await this.callLeader(type, parts);
             return body.trim() === "" ? {} : JSON.parse(body);
         };
         return type.startsWith("GET_") ? this.reads.read(JSON.stringify([type, parts]), call) : call();
-    }
-
-    /** Other callers may get the same answer to a read, so it must not be changed. */
-    public async callOperatorApi(type: string, parts: object): Promise<Record<string, Json>> {
-        return (await this.callForJson(type, parts)) as Record<string, Json>;
     }
 
     /** Reads an endpoint of the leader, e.g. "/slaves". Other callers may get the same answer. */
@@ -250,94 +175,47 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
         return (await this.leaders.findLeader()).version;
     }
 
-    public async readPings(): Promise<Pings> {
-        const flags = asObject(asObject(await this.readPath("/flags"))["flags"]);
-        // A flag is listed under the name that it was set with.
-        const timeoutSec = parseDurationSec(asString(flags["agent_ping_timeout"] ?? flags["slave_ping_timeout"]));
-        return {
-            timeoutSec,
-            maxTimeouts: Number(flags["max_agent_ping_timeouts"] ?? flags["max_slave_ping_timeouts"]),
-        };
-    }
-
-    private async getAgents(): Promise<readonly ApiAgent[]> {
-        const answer = (await this.callForJson("GET_AGENTS")) as { get_agents: { agents?: ApiAgent[] } };
-        this.lastAgents = answer.get_agents.agents ?? [];
-        return this.lastAgents;
+    public readPings(): Promise<Pings> {
+        return readPings(this);
     }
 
     public async listAgents(): Promise<Agent[]> {
-        const listed = await this.getAgents();
-        const agents = this.agentLists.get(listed) ?? listed.map(toAgent);
-        this.agentLists.set(listed, agents);
-        return [...agents];
-    }
-
-    private async getFrameworks(): Promise<ApiFramework[]> {
-        const answer = (await this.callForJson("GET_FRAMEWORKS")) as {
-            get_frameworks: { frameworks?: ApiFramework[] };
-        };
-        return answer.get_frameworks.frameworks ?? [];
-    }
-
-    private async getTasks(): Promise<ApiTask[]> {
-        const answer = (await this.callForJson("GET_TASKS")) as { get_tasks: { tasks?: ApiTask[] } };
-        return answer.get_tasks.tasks ?? [];
+        this.lastAgents = (await getAgents(this)).agents;
+        return [...this.lastAgents];
     }
 
     public async listFrameworks(): Promise<Framework[]> {
-        const [frameworks, tasks] = await Promise.all([this.getFrameworks(), this.getTasks()]);
-        return frameworks.map(({ framework_info: { id, name, principal = "" } }) => ({
-            id: id.value,
+        const [frameworks, { held }] = await Promise.all([getFrameworks(this), getTasks(this)]);
+        return frameworks.map(({ id, name, principal }) => ({
+            id,
             name,
             principal,
-            tasks: tasks.filter((task) => task.framework_id.value === id.value).length,
+            tasks: held.filter(({ frameworkId }) => frameworkId === id).length,
         }));
     }
 
     private async isIdle(agentId: string): Promise<boolean> {
-        const { slaves } = asObject(await this.readPath(`/slaves?slave_id=${encodeURIComponent(agentId)}`));
-        const used = objectsIn(slaves).find(({ id }) => id === agentId)?.["used_resources_full"];
-        return Array.isArray(used) && used.length === 0;
+        const agent = await readAgent(this, agentId);
+        return agent?.resources.used.length === 0 && agent.load.used.cpus + agent.load.used.memMiB === 0;
     }
 
     /** @returns undefined on a small site, and for an agent that was not listed */
     private async askAgentForTasks(agentId: string): Promise<HeldTask[] | undefined> {
         if (this.lastAgents.length <= MAX_AGENTS_OF_SMALL_SITE) return undefined;
-        const listed = this.lastAgents.find(({ agent_info: { id } }) => id.value === agentId);
-        const [, address, port] = /@(.+):(\d+)$/.exec(listed?.pid ?? "") ?? [];
-        if (address === undefined) return undefined;
-        const agent = new AgentClient(
-            { host: listed?.agent_info.hostname ?? address, address, port: Number(port) },
-            this.operator,
-            this.options,
-        );
+        const listed = this.lastAgents.find(({ id }) => id === agentId);
+        if (listed?.endpoint === undefined) return undefined;
+        const agent = new AgentClient({ host: listed.hostname, ...listed.endpoint }, this.operator, this.options);
         const { tasks, frameworks } = await agentRequests.run(() => agent.listTasks("held"));
-        return tasks
-            .filter((task) => task.agentId === agentId)
-            .map(({ id, frameworkId, state, isService, schedulerHost }) => ({
-                id,
-                framework: frameworks.get(frameworkId) ?? frameworkId,
-                state,
-                isService,
-                schedulerHost,
-            }));
+        return tasks.filter((task) => task.agentId === agentId).map((task) => toHeldTask(task, frameworks));
     }
 
     /** On a large site, the agent is asked first. Only the master can say that there is no task: one may be on its way. */
     public async listTasks(agentId: string): Promise<HeldTask[]> {
-        const held = await this.askAgentForTasks(agentId).catch(() => undefined);
-        if (held !== undefined && (held.length > 0 || (await this.isIdle(agentId)))) return held;
-        const [frameworks, tasks] = await Promise.all([this.getFrameworks(), this.getTasks()]);
-        const names = new Map(frameworks.map(({ framework_info: { id, name } }) => [id.value, name]));
-        return tasks
-            .filter((task) => task.agent_id.value === agentId)
-            .map(({ task_id: id, framework_id: framework, state, labels }) => ({
-                id: id.value,
-                framework: names.get(framework.value) ?? framework.value,
-                state,
-                ...readDrainLabels(labels),
-            }));
+        const known = await this.askAgentForTasks(agentId).catch(() => undefined);
+        if (known !== undefined && (known.length > 0 || (await this.isIdle(agentId)))) return known;
+        const [frameworks, { held }] = await Promise.all([getFrameworks(this), getTasks(this)]);
+        const names = new Map(frameworks.map(({ id, name }) => [id, name]));
+        return held.filter((task) => task.agentId === agentId).map((task) => toHeldTask(task, names));
     }
 
     public async tearDownFramework(frameworkId: string): Promise<void> {
@@ -363,13 +241,9 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
      * @returns puts the machine back into the schedule
      */
     private async leaveSchedule(agentId: string): Promise<() => Promise<void>> {
-        const windows = windowsIn(await this.callOperatorApi("GET_MAINTENANCE_SCHEDULE", {}));
-        const agent =
-            windows.length === 0
-                ? undefined
-                : (await this.getAgents()).find(({ agent_info: { id } }) => id.value === agentId);
-        const ip = /@(.+):\d+$/.exec(agent?.pid ?? "")?.[1] ?? "";
-        const others = agent && withoutMachine(windows, { hostname: agent.agent_info.hostname, ip });
+        const windows = await getWindows(this);
+        const agent = windows.length === 0 ? undefined : (await this.listAgents()).find(({ id }) => id === agentId);
+        const others = agent && withoutMachine(windows, { hostname: agent.hostname, ip: agent.endpoint?.address });
         if (others === undefined) return () => Promise.resolve();
         // Frameworks that avoid the window would otherwise get offers in between.
         await this.deactivateAgent(agentId);
@@ -377,7 +251,7 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
         return () => this.updateSchedule(windows);
     }
 
-    private async updateSchedule(windows: readonly JsonObject[]): Promise<void> {
+    private async updateSchedule(windows: readonly Window[]): Promise<void> {
         await this.callLeader("UPDATE_MAINTENANCE_SCHEDULE", {
             update_maintenance_schedule: { schedule: { windows } },
         });

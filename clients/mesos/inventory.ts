@@ -1,14 +1,20 @@
 /** The tasks and volumes on agents, from `/state` of an agent, which answers without a master, or from the leading master. */
+import * as z from "zod";
 import { groupBy } from "../../common/groupBy";
-import { asNumber, asObject, asString, formatValue, type JsonObject, objectsIn } from "../../common/json";
+import { listOf, parseAnswer } from "../answer";
+import { type AgentDescription, agentFields, readAgentList, type RegisteredAgent } from "./agentList";
+import {
+    labelsSchema,
+    listAddresses,
+    mapLabels,
+    type MasterPages,
+    type Resource,
+    roleOf,
+    statusesSchema,
+    timeOf,
+} from "./messages";
 
-export interface AgentDescription {
-    readonly id: string;
-    readonly hostname: string;
-    readonly region?: string;
-    readonly zone?: string;
-    readonly attributes: Readonly<Record<string, string | number>>;
-}
+export type { AgentDescription };
 
 const ACTIVE_STATES = ["TASK_STAGING", "TASK_STARTING", "TASK_RUNNING", "TASK_KILLING"] as const;
 
@@ -29,7 +35,7 @@ export interface TaskDescription {
 
 export interface FoundTask extends TaskDescription {
     readonly framework: { readonly id: string; readonly name: string };
-    readonly role: string;
+    readonly role: string | undefined;
 }
 
 export interface FoundVolume {
@@ -49,101 +55,114 @@ export interface Inventory {
 
 export const isActive = ({ state }: TaskDescription): boolean => state !== "TASK_KILLED";
 
-const parseLabels = (labels: unknown): Record<string, string> =>
-    Object.fromEntries(objectsIn(asObject(labels)["labels"]).map(({ key, value }) => [asString(key), asString(value)]));
+const taskSchema = z.object({
+    id: z.string(),
+    slave_id: z.string().optional(),
+    role: z.string().optional(),
+    // A task that waits for its executor has neither a state nor a status yet.
+    state: z.string().default("TASK_STAGING"),
+    statuses: statusesSchema,
+    resources: z.object({ ports: z.string().optional() }).optional(),
+    discovery: z
+        .object({
+            ports: z
+                .object({ ports: listOf(z.object({ number: z.number(), labels: labelsSchema.optional() })) })
+                .optional(),
+        })
+        .optional(),
+});
 
-function parseAgent({ id, hostname, attributes, domain }: JsonObject): AgentDescription {
-    const { region, zone } = asObject(asObject(domain)["fault_domain"]);
-    const values = Object.entries(asObject(attributes)).map(
-        ([name, value]) => [name, typeof value === "number" ? value : formatValue(value)] as const,
-    );
-    return {
-        id: asString(id),
-        hostname: asString(hostname),
-        region: asString(asObject(region)["name"]) || undefined,
-        zone: asString(asObject(zone)["name"]) || undefined,
-        attributes: Object.fromEntries(values),
-    };
-}
+type ListedTask = z.infer<typeof taskSchema>;
+
+const taskLists = { tasks: listOf(taskSchema), queued_tasks: listOf(taskSchema), completed_tasks: listOf(taskSchema) };
+const executorsSchema = listOf(z.object(taskLists).transform((lists) => Object.values(lists).flat()));
+const frameworkFields = { id: z.string(), name: z.string() };
+const agentFrameworks = listOf(
+    z.object({ ...frameworkFields, executors: executorsSchema, completed_executors: executorsSchema }),
+);
+
+const agentStateSchema = z.object({
+    ...agentFields,
+    frameworks: agentFrameworks,
+    completed_frameworks: agentFrameworks,
+    /** By task and port. programs/backup/mesos_rescue.py adds them. */
+    service_ports: z.record(z.string(), z.record(z.string(), z.number())).default({}),
+});
+
+const masterStateSchema = z.object({ frameworks: z.array(z.object({ ...frameworkFields, ...taskLists })) });
 
 /** Resources do not keep the order of ports. The discovery information does, with one entry for each protocol. */
-function parsePorts({ discovery, resources }: JsonObject): number[] {
-    const announced = objectsIn(asObject(asObject(discovery)["ports"])["ports"])
-        .filter(({ labels }) => parseLabels(labels)["network-scope"] !== "container")
-        .map(({ number }) => asNumber(number));
+function listTaskPorts({ discovery, resources }: ListedTask): number[] {
+    const announced = (discovery?.ports?.ports ?? [])
+        .filter(({ labels }) => mapLabels(labels)["network-scope"] !== "container")
+        .map(({ number }) => number);
     if (announced.length > 0) return [...new Set(announced)];
-    return [...asString(asObject(resources)["ports"]).matchAll(/(\d+)-(\d+)/g)].flatMap(([, first, last]) =>
+    return [...(resources?.ports?.matchAll(/(\d+)-(\d+)/g) ?? [])].flatMap(([, first, last]) =>
         Array.from({ length: Number(last) - Number(first) + 1 }, (_, index) => Number(first) + index),
     );
 }
 
-function parseTask(task: JsonObject, { id, name }: JsonObject): FoundTask {
-    const statuses = objectsIn(task["statuses"]);
-    const { healthy, container_status: container } = statuses.at(-1) ?? {};
-    // A task that waits for its executor has neither a state nor a status yet.
-    const { state = "TASK_STAGING" } = task;
-    return {
-        id: asString(task["id"]),
-        framework: { id: asString(id), name: asString(name) },
-        role: asString(task["role"]),
-        state: ACTIVE_STATES.find((active) => active === state) ?? "TASK_KILLED",
-        healthy: typeof healthy === "boolean" ? healthy : undefined,
-        since: new Date(asNumber(statuses[0]?.["timestamp"]) * 1000 || Date.now()).toISOString(),
-        ports: parsePorts(task),
-        addresses: objectsIn(asObject(container)["network_infos"])
-            .flatMap((network) => objectsIn(network["ip_addresses"]))
-            .map((address) => asString(address["ip_address"])),
-    };
-}
+const toFoundTask = (task: ListedTask, { id, name }: FoundTask["framework"]): FoundTask => ({
+    id: task.id,
+    framework: { id, name },
+    role: task.role,
+    state: ACTIVE_STATES.find((active) => active === task.state) ?? "TASK_KILLED",
+    healthy: task.statuses.at(-1)?.healthy,
+    since: new Date(timeOf(task.statuses[0]) || Date.now()).toISOString(),
+    ports: listTaskPorts(task),
+    addresses: listAddresses(task.statuses.slice(-1)),
+});
 
-function parseVolumes(agent: JsonObject): FoundVolume[] {
-    return Object.entries(asObject(agent["reserved_resources_full"])).flatMap(([role, resources]) =>
-        objectsIn(resources).flatMap(({ disk, scalar, reservations, reservation }) => {
-            const id = asString(asObject(asObject(disk)["persistence"])["id"]);
-            const { labels } = objectsIn(reservations).at(-1) ?? asObject(reservation);
-            const sizeMiB = asNumber(asObject(scalar)["value"]);
-            return id === "" ? [] : [{ id, role, sizeMiB, labels: parseLabels(labels) }];
-        }),
-    );
-}
+const findVolumes = (reserved: readonly Resource[]): FoundVolume[] =>
+    reserved.flatMap((resource) => {
+        const { disk, scalar, reservations } = resource;
+        if (disk?.persistence === undefined || scalar === undefined) return [];
+        const labels = mapLabels(reservations?.at(-1)?.labels);
+        return { id: disk.persistence.id, role: roleOf(resource), sizeMiB: scalar.value, labels };
+    });
 
-const joinLists = (parent: JsonObject, ...keys: string[]): JsonObject[] =>
-    keys.flatMap((key) => objectsIn(parent[key]));
-
-/** @param state with the `service_ports` that programs/backup/mesos_rescue.py adds */
-export function parseAgentState(state: JsonObject): Inventory {
-    const addServicePorts = (task: FoundTask): FoundTask => {
-        const known = asObject(asObject(state["service_ports"])[task.id]);
-        return { ...task, servicePorts: task.ports.map((port) => asNumber(known[port])) };
-    };
-    const listTasks = (framework: JsonObject, executors: string): FoundTask[] =>
-        objectsIn(framework[executors])
-            .flatMap((executor) => joinLists(executor, "tasks", "queued_tasks", "completed_tasks"))
-            .map((task) => addServicePorts(parseTask(task, framework)));
-    const tasks = joinLists(state, "frameworks", "completed_frameworks").flatMap((framework) => [
-        ...listTasks(framework, "executors"),
+/** @param answer an agent's `/state` */
+export function parseAgentState(answer: unknown): Inventory {
+    const state = parseAnswer(agentStateSchema, answer, "the agent's state");
+    const tasks = [...state.frameworks, ...state.completed_frameworks].flatMap((framework) => [
+        ...framework.executors.flat().map((task) => toFoundTask(task, framework)),
         // An agent ignores status updates during a teardown, so those tasks stay listed as running.
-        ...listTasks(framework, "completed_executors").map((task): FoundTask => ({ ...task, state: "TASK_KILLED" })),
+        ...framework.completed_executors
+            .flat()
+            .map((task) => toFoundTask({ ...task, state: "TASK_KILLED" }, framework)),
     ]);
-    return { agent: parseAgent(state), tasks, volumes: parseVolumes(state) };
+    const addServicePorts = (task: FoundTask): FoundTask => ({
+        ...task,
+        servicePorts: task.ports.map((port) => state.service_ports[task.id]?.[port] ?? 0),
+    });
+    return {
+        agent: { id: state.id, hostname: state.hostname, ...state.domain, attributes: state.attributes },
+        tasks: tasks.map(addServicePorts),
+        volumes: findVolumes(Object.values(state.reserved_resources_full).flat()),
+    };
 }
 
-/** @param state its agents have volumes only if they come from `/slaves` @returns one inventory for each registered agent */
-export function parseMasterState(state: JsonObject): Inventory[] {
-    const all = objectsIn(state["frameworks"]).flatMap((framework) =>
-        joinLists(framework, "tasks", "completed_tasks").map((task) => ({ task, framework })),
-    );
-    const byAgent = groupBy(all, ({ task }) => asString(task["slave_id"]));
-    return objectsIn(state["slaves"]).map((agent) => ({
-        agent: parseAgent(agent),
-        tasks: (byAgent.get(asString(agent["id"])) ?? []).map(({ task, framework }) => parseTask(task, framework)),
-        volumes: parseVolumes(agent),
-    }));
+export function toInventory(agent: RegisteredAgent, tasks: readonly FoundTask[] = []): Inventory {
+    const { id, hostname, region, zone, attributes, resources } = agent;
+    return { agent: { id, hostname, region, zone, attributes }, tasks, volumes: findVolumes(resources.reserved) };
 }
 
-/** Only `/slaves` shows volumes, and only `/state` tasks (src/master/readonly_handler.cpp of Mesos). */
-export async function readInventories(master: { readPath(path: string): Promise<unknown> }): Promise<Inventory[]> {
+/**
+ * Only `/slaves` shows volumes, and only `/state` tasks (src/master/readonly_handler.cpp of Mesos).
+ * @returns one inventory for each registered agent
+ */
+export async function readInventories(master: MasterPages): Promise<Inventory[]> {
     // In this order, an agent that registers in between is not taken for one without tasks.
-    const { slaves = [] } = asObject(await master.readPath("/slaves"));
-    return parseMasterState({ ...asObject(await master.readPath("/state")), slaves });
+    const { agents } = await readAgentList(master);
+    const { frameworks } = parseAnswer(masterStateSchema, await master.readPath("/state"), "the master's state");
+    const all = frameworks.flatMap((framework) =>
+        [...framework.tasks, ...framework.completed_tasks].map((task) => ({ task, framework })),
+    );
+    const byAgent = groupBy(all, ({ task }) => task.slave_id);
+    return agents.map((agent) =>
+        toInventory(
+            agent,
+            byAgent.get(agent.id)?.map(({ task, framework }) => toFoundTask(task, framework)),
+        ),
+    );
 }

@@ -1,34 +1,37 @@
 /** The maintenance schedule of a cluster: one document, which every change replaces as a whole. */
-import { type JsonObject, asObject, formatValue, objectsIn } from "../../common/json";
+import * as z from "zod";
+import { listOf } from "../answer";
+import { nanosecondsSchema } from "./messages";
+import { defineRead } from "./operator";
 
-export interface Machine {
-    readonly hostname: string;
-    readonly ip: string;
-}
+/** Mesos needs only one of the two. */
+const machineSchema = z.object({ hostname: z.string().optional(), ip: z.string().optional() });
+
+const windowSchema = z.object({
+    machine_ids: z.array(machineSchema),
+    unavailability: z.object({ start: nanosecondsSchema, duration: nanosecondsSchema.optional() }),
+});
+
+export const scheduleSchema = z.object({ windows: listOf(windowSchema) });
+
+export type Machine = z.infer<typeof machineSchema>;
+export type Window = z.infer<typeof windowSchema>;
 
 /** Mesos compares host names without regard to case (include/mesos/type_utils.hpp). */
-export const machineKey = ({ hostname, ip }: Machine): string => `${hostname.toLowerCase()} ${ip}`;
+export const machineKey = ({ hostname = "", ip = "" }: Machine): string => `${hostname.toLowerCase()} ${ip}`;
 
-export const parseMachines = (value: unknown): Machine[] =>
-    objectsIn(value).map(({ hostname, ip }) => ({ hostname: formatValue(hostname), ip: formatValue(ip) }));
-
-/** @param answer GET_MAINTENANCE_SCHEDULE @returns the windows in the form that the operator API takes */
-export const windowsIn = (answer: JsonObject): JsonObject[] =>
-    objectsIn(asObject(asObject(answer["get_maintenance_schedule"])["schedule"])["windows"]);
+export const getWindows = defineRead(
+    "GET_MAINTENANCE_SCHEDULE",
+    z.object({ schedule: scheduleSchema.prefault({}) }).transform(({ schedule }) => schedule.windows),
+);
 
 /** The windows without one machine; undefined if none contains it. */
-export function withoutMachine(windows: readonly JsonObject[], machine: Machine): JsonObject[] | undefined {
-    const isOther = (id: JsonObject): boolean =>
-        parseMachines([id]).every((one) => machineKey(one) !== machineKey(machine));
-    const others = windows.map((window) => ({
-        ...window,
-        machine_ids: objectsIn(window["machine_ids"]).filter(isOther),
-    }));
-    const isScheduled = windows.some((window, index) => {
-        const remaining = others[index]?.machine_ids.length;
-        return objectsIn(window["machine_ids"]).length !== remaining;
-    });
-    return isScheduled ? others.filter(({ machine_ids: ids }) => ids.length > 0) : undefined;
+export function withoutMachine(windows: readonly Window[], machine: Machine): Window[] | undefined {
+    const isOther = (other: Machine): boolean => machineKey(other) !== machineKey(machine);
+    if (windows.every(({ machine_ids: ids }) => ids.every(isOther))) return undefined;
+    return windows
+        .map((window) => ({ ...window, machine_ids: window.machine_ids.filter(isOther) }))
+        .filter(({ machine_ids: ids }) => ids.length > 0);
 }
 
 /** The last change of each cluster's schedule. */

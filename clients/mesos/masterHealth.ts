@@ -1,5 +1,9 @@
 /** What one master says about itself. */
+import * as z from "zod";
+import { parseAnswer } from "../answer";
+import { parseDurationSec } from "./flagRules";
 import type { MasterAddress } from "./leader";
+import type { MasterPages } from "./messages";
 import type { MesosResponse } from "./request";
 
 export interface MasterHealth {
@@ -11,6 +15,28 @@ export interface MasterHealth {
     readonly activeAgents: number;
     /** The master does not accept the credential, or withholds its metrics otherwise, so that only `elected` is known. @default false */
     readonly rejectsCredential?: true;
+}
+
+/** How the master notices a lost agent. */
+export interface Pings {
+    /** Also the time between two pings. */
+    readonly timeoutSec: number;
+    /** After so many in a row, the agent is unreachable. */
+    readonly maxTimeouts: number;
+}
+
+const flagsSchema = z.object({ flags: z.record(z.string(), z.string()) });
+
+/** A flag is listed under the name that it was set with. */
+export const readMasterFlags = async (master: MasterPages): Promise<Partial<Record<string, string>>> =>
+    parseAnswer(flagsSchema, await master.readPath("/flags"), "the master's flags").flags;
+
+export async function readPings(master: MasterPages): Promise<Pings> {
+    const flags = await readMasterFlags(master);
+    return {
+        timeoutSec: parseDurationSec(flags["agent_ping_timeout"] ?? flags["slave_ping_timeout"] ?? ""),
+        maxTimeouts: Number(flags["max_agent_ping_timeouts"] ?? flags["max_slave_ping_timeouts"]),
+    };
 }
 
 type Ask = (path: string) => Promise<MesosResponse>;

@@ -1,7 +1,8 @@
 /** Tasks and volumes whose framework has no scheduler. */
-import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { reservationLabels } from "../marathon/storage/ids";
-import type { OperatorApi } from "./client";
+import { mapLabels, type Resource } from "./messages";
+import { type Agent, getAgents, getFrameworks, type OperatorApi } from "./operator";
+import { getTasks } from "./tasks";
 import { type PersistentVolume, volumesIn } from "./volumes";
 
 export interface FrameworkVolume extends PersistentVolume {
@@ -18,40 +19,29 @@ export interface OrphanedFramework {
     readonly volumes: readonly PersistentVolume[];
 }
 
-const valueOf = (id: unknown): string => asString(asObject(id)["value"]);
+/** For Mesos, a reservation belongs to a role. Marathon labels its own with its id, and uses no others. */
+const frameworkOf = ({ reservations }: Resource): string | undefined =>
+    mapLabels(reservations?.at(-1)?.labels)[reservationLabels.framework] || undefined;
 
-async function list(api: OperatorApi, what: "agents" | "frameworks" | "tasks"): Promise<JsonObject[]> {
-    const answer = await api.callOperatorApi(`GET_${what.toUpperCase()}`, {});
-    return objectsIn(asObject(answer[`get_${what}`])[what]);
-}
-
-/** For Mesos, a reservation belongs to a role. Marathon labels its own with its id, and uses no others. @returns "" without that label */
-function frameworkOf(resource: JsonObject): string {
-    const { labels } = asObject(objectsIn(resource["reservations"]).at(-1)?.["labels"]);
-    return valueOf(objectsIn(labels).find(({ key }) => key === reservationLabels.framework));
-}
-
-const resourcesOf = (agent: JsonObject): JsonObject[] => objectsIn(agent["total_resources"]).filter(frameworkOf);
-
-const volumesOf = (agent: JsonObject): FrameworkVolume[] =>
-    resourcesOf(agent).flatMap((resource) =>
-        volumesIn([resource], asString(asObject(agent["agent_info"])["hostname"])).map((volume) => ({
-            ...volume,
-            frameworkId: frameworkOf(resource),
-        })),
-    );
+const volumesOf = ({ resources = [], hostname }: Agent): FrameworkVolume[] =>
+    resources.flatMap((resource) => {
+        const frameworkId = frameworkOf(resource);
+        return frameworkId === undefined
+            ? []
+            : volumesIn([resource], hostname).map((volume) => ({ ...volume, frameworkId }));
+    });
 
 export const listMarathonVolumes = async (api: OperatorApi): Promise<FrameworkVolume[]> =>
-    (await list(api, "agents")).flatMap(volumesOf);
+    (await getAgents(api)).agents.flatMap(volumesOf);
 
 /** Those of one Marathon, including its volumes. */
 export async function listReservations(
     api: OperatorApi,
     frameworkId: string,
-): Promise<{ agentId: string; resources: JsonObject[] }[]> {
-    return (await list(api, "agents")).flatMap((agent) => {
-        const resources = resourcesOf(agent).filter((resource) => frameworkOf(resource) === frameworkId);
-        return resources.length === 0 ? [] : { agentId: valueOf(asObject(agent["agent_info"])["id"]), resources };
+): Promise<{ agentId: string; resources: Resource[] }[]> {
+    return (await getAgents(api)).agents.flatMap(({ id: agentId, resources: all = [] }) => {
+        const resources = all.filter((resource) => frameworkOf(resource) === frameworkId);
+        return resources.length === 0 ? [] : { agentId, resources };
     });
 }
 
@@ -60,19 +50,16 @@ export async function listReservations(
  * @throws {UserError} when the masters do not answer
  */
 export async function listOrphans(api: OperatorApi, countsReservations = false): Promise<OrphanedFramework[]> {
-    const [listed, agents] = await Promise.all([list(api, "frameworks"), list(api, "agents")]);
+    const [frameworks, { agents }] = await Promise.all([getFrameworks(api), getAgents(api)]);
     const volumes = agents.flatMap(volumesOf);
-    const frameworks = listed.map(({ framework_info: info, connected }) => ({
-        id: valueOf(asObject(info)["id"]),
-        name: asString(asObject(info)["name"]),
-        isConnected: connected === true,
-    }));
-    const connected = frameworks.filter(({ isConnected }) => isConnected);
+    const connected = frameworks.filter((framework) => framework.connected);
     // The list of tasks is long.
-    const tasks = connected.length === frameworks.length ? [] : await list(api, "tasks");
-    const ownerOf = (task: JsonObject): string => valueOf(task["framework_id"]);
-    const ids = new Set([...tasks.map(ownerOf), ...volumes.map(({ frameworkId }) => frameworkId)]);
-    if (countsReservations) for (const resource of agents.flatMap(resourcesOf)) ids.add(frameworkOf(resource));
+    const tasks = connected.length === frameworks.length ? [] : (await getTasks(api)).held;
+    const reserved = countsReservations ? agents.flatMap(({ resources = [] }) => resources) : [];
+    const ids = new Set([
+        ...[...tasks, ...volumes].map(({ frameworkId }) => frameworkId),
+        ...reserved.flatMap((resource) => frameworkOf(resource) ?? []),
+    ]);
     for (const { id } of connected) ids.delete(id);
     return [...ids].sort().map((id) => {
         const name = frameworks.find((framework) => framework.id === id)?.name;
@@ -80,7 +67,7 @@ export async function listOrphans(api: OperatorApi, countsReservations = false):
             id,
             name,
             successorId: connected.find((framework) => framework.name === name)?.id,
-            taskIds: tasks.filter((task) => ownerOf(task) === id).map((task) => valueOf(task["task_id"])),
+            taskIds: tasks.filter(({ frameworkId }) => frameworkId === id).map((task) => task.id),
             volumes: volumes.filter(({ frameworkId }) => frameworkId === id),
         };
     });

@@ -1,6 +1,18 @@
-/** Tasks as masters and agents report them in `GET_STATE` (include/mesos/v1/master/master.proto and agent/agent.proto of Mesos). */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
-import { roundAmount } from "../../definitions/mesos/amounts";
+/** Tasks as masters and agents report them (include/mesos/v1/master/master.proto and agent/agent.proto of Mesos). */
+import * as z from "zod";
+import { listOf, parseAnswer } from "../answer";
+import {
+    idSchema,
+    labelsSchema,
+    listAddresses,
+    mapLabels,
+    type MasterPages,
+    scalarSchema,
+    statusesSchema,
+    sumScalars,
+    timeOf,
+} from "./messages";
+import { agentsSchema, defineRead } from "./operator";
 
 export interface TaskAmounts {
     readonly cpus: number;
@@ -32,8 +44,8 @@ export interface MesosTask {
     readonly startedMs: number | undefined;
     readonly endedMs: number | undefined;
     /** Of its last update. */
-    readonly message: string;
-    readonly reason: string;
+    readonly message: string | undefined;
+    readonly reason: string | undefined;
     readonly requested: TaskAmounts;
     /** It has the {@link SERVICE_LABEL}. */
     readonly isService?: true | undefined;
@@ -62,75 +74,117 @@ export const SERVICE_LABEL = { key: "pulumi-mesos-service", value: "true" } as c
  */
 export const SCHEDULER_HOST_LABEL = "pulumi-mesos-scheduler-host";
 
-/** What a task's labels tell a drain. */
-export function readDrainLabels(labels: unknown): Pick<MesosTask, "isService" | "schedulerHost"> {
-    const read = (name: string): string =>
-        asString(objectsIn(asObject(labels)["labels"]).find(({ key }) => key === name)?.["value"]);
-    return {
-        isService: read(SERVICE_LABEL.key) === SERVICE_LABEL.value || undefined,
-        schedulerHost: read(SCHEDULER_HOST_LABEL) || undefined,
-    };
+const taskSchema = z
+    .object({
+        task_id: idSchema,
+        name: z.string(),
+        framework_id: idSchema,
+        agent_id: idSchema,
+        executor_id: idSchema.optional(),
+        state: z.string(),
+        statuses: statusesSchema,
+        labels: labelsSchema.optional(),
+        resources: listOf(z.object({ name: z.string(), scalar: scalarSchema.optional() })),
+        container: z.object({ type: z.string() }).optional(),
+    })
+    .transform(({ task_id: id, name, state, statuses, resources, ...task }): MesosTask => {
+        const hasEnded = isEndedState(state);
+        const last = statuses.at(-1);
+        const containers = statuses.flatMap(({ container_status: status }) => status?.container_id ?? []);
+        const nested = containers.find(({ parent }) => parent !== undefined);
+        const labels = mapLabels(task.labels);
+        return {
+            id,
+            name,
+            frameworkId: task.framework_id,
+            agentId: task.agent_id,
+            executorId: task.executor_id || id,
+            containerId: nested?.parent ?? containers[0]?.value,
+            isDocker: task.container?.type === "DOCKER",
+            nestedContainerId: nested?.value,
+            address: listAddresses(statuses)[0],
+            state,
+            hasEnded,
+            isHealthy: state === "TASK_RUNNING" ? last?.healthy : undefined,
+            hasEndedUnhealthy: hasEnded && last?.healthy === false,
+            startedMs: timeOf(statuses[0]),
+            endedMs: hasEnded ? timeOf(last) : undefined,
+            message: last?.message,
+            reason: last?.reason,
+            isService: labels[SERVICE_LABEL.key] === SERVICE_LABEL.value || undefined,
+            schedulerHost: labels[SCHEDULER_HOST_LABEL] || undefined,
+            requested: { cpus: sumScalars(resources, "cpus"), memMiB: sumScalars(resources, "mem") },
+        };
+    });
+
+/** Masters and agents sort tasks into different lists, but a task's state says the same. */
+const taskListsSchema = z.record(z.string(), z.array(taskSchema));
+
+/** `held` have not ended, or their framework has not acknowledged the end. */
+export const getTasks = defineRead(
+    "GET_TASKS",
+    taskListsSchema.transform(({ tasks = [], completed_tasks: completed = [] }) => ({ held: tasks, completed })),
+);
+
+const namesSchema = listOf(z.object({ framework_info: z.object({ id: idSchema, name: z.string() }) }));
+
+/** @param which `held` leaves out the tasks whose end is acknowledged */
+export const stateSchema = (which: "all" | "held") =>
+    z
+        .object({
+            get_tasks: taskListsSchema.default({}),
+            get_frameworks: z.object({ frameworks: namesSchema, completed_frameworks: namesSchema }).prefault({}),
+            get_agents: agentsSchema.optional(),
+        })
+        .transform(({ get_tasks: lists, get_frameworks: frameworks, get_agents: listed }): TaskListing => ({
+            tasks: Object.values(which === "all" ? lists : { ...lists, completed_tasks: [] }).flat(),
+            frameworks: new Map(
+                Object.values(frameworks).flatMap((list) => list.map(({ framework_info: { id, name } }) => [id, name])),
+            ),
+            agents:
+                listed?.agents.flatMap(({ id, hostname, endpoint }) =>
+                    endpoint ? { id, hostname, ...endpoint } : [],
+                ) ?? [],
+        }));
+
+export const getTaskListing = defineRead("GET_STATE", stateSchema("all"));
+
+/** What the master's pages say of a task. They can select tasks, but do not say why one has ended (src/common/http.cpp of Mesos). */
+export interface TaskSummary {
+    readonly id: string;
+    readonly state: string;
+    readonly agentId: string;
+    /** Of its last status, milliseconds since 1970; undefined while it is staging. */
+    readonly updatedMs: number | undefined;
+    readonly addresses: readonly string[];
 }
 
-export const idOf = (id: unknown): string => asString(asObject(id)["value"]);
+const summariesSchema = listOf(
+    z
+        .object({ id: z.string(), state: z.string(), slave_id: z.string(), statuses: statusesSchema })
+        .transform(({ id, state, slave_id: agentId, statuses }): TaskSummary => ({
+            id,
+            state,
+            agentId,
+            updatedMs: timeOf(statuses.at(-1)),
+            addresses: listAddresses(statuses),
+        })),
+);
 
-const sumOf = (resources: unknown, wanted: string): number =>
-    roundAmount(
-        objectsIn(resources)
-            .filter(({ name }) => name === wanted)
-            .reduce((sum, { scalar }) => sum + asNumber(asObject(scalar)["value"]), 0),
-    );
+const pageSchema = z.object({ tasks: summariesSchema, completed_tasks: summariesSchema });
+const frameworksSchema = z.object({ frameworks: z.array(pageSchema) });
 
-function parseTask(task: JsonObject): MesosTask {
-    const id = idOf(task["task_id"]);
-    const state = asString(task["state"]);
-    const hasEnded = isEndedState(state);
-    // Mesos keeps the latest update of each state.
-    const statuses = objectsIn(task["statuses"]);
-    const last = statuses.at(-1);
-    const toMs = (status?: JsonObject): number | undefined =>
-        status && Math.round(asNumber(status["timestamp"]) * 1000);
-    const containers = statuses.map((status) => asObject(status["container_status"]));
-    const ids = containers.map((one) => asObject(one["container_id"]));
-    const nested = ids.find((one) => "parent" in one);
-    const networks = containers.flatMap((container) => objectsIn(container["network_infos"]));
-    const [address] = networks.flatMap((network) => objectsIn(network["ip_addresses"]));
-    const healthy = last?.["healthy"];
-    return {
-        id,
-        name: asString(task["name"]),
-        frameworkId: idOf(task["framework_id"]),
-        agentId: idOf(task["agent_id"]),
-        executorId: idOf(task["executor_id"]) || id,
-        containerId: idOf(nested?.["parent"] ?? ids.find((one) => "value" in one)) || undefined,
-        isDocker: asObject(task["container"])["type"] === "DOCKER",
-        nestedContainerId: nested && idOf(nested),
-        address: address && asString(address["ip_address"]),
-        state,
-        hasEnded,
-        isHealthy: state === "TASK_RUNNING" && typeof healthy === "boolean" ? healthy : undefined,
-        hasEndedUnhealthy: hasEnded && healthy === false,
-        startedMs: toMs(statuses[0]),
-        endedMs: hasEnded ? toMs(last) : undefined,
-        message: asString(last?.["message"]),
-        reason: asString(last?.["reason"]),
-        ...readDrainLabels(task["labels"]),
-        requested: { cpus: sumOf(task["resources"], "cpus"), memMiB: sumOf(task["resources"], "mem") },
-    };
+type TaskQuery = Partial<Record<"framework_id" | "task_id" | "order" | "limit", string>>;
+
+/** Active and ended tasks; the newest first, unless `order` is "asc". */
+export async function readTaskSummaries(master: MasterPages, query: TaskQuery): Promise<TaskSummary[]> {
+    const answer = await master.readPath(`/tasks?${new URLSearchParams(query).toString()}`);
+    return parseAnswer(pageSchema, answer, "the master's list of tasks").tasks;
 }
 
-/** @param answer of a master or an agent to `GET_STATE`. They sort tasks into different lists, but a task's state says the same. */
-export function parseTaskListing(answer: unknown): TaskListing {
-    const state = asObject(asObject(answer)["get_state"]);
-    const listAll = (part: string): JsonObject[] => Object.values(asObject(state[part])).flatMap(objectsIn);
-    const frameworks = listAll("get_frameworks").map((framework) => asObject(framework["framework_info"]));
-    return {
-        tasks: listAll("get_tasks").map(parseTask),
-        frameworks: new Map(frameworks.map(({ id, name }) => [idOf(id), asString(name)])),
-        agents: objectsIn(asObject(state["get_agents"])["agents"]).map(({ agent_info: info, pid }) => {
-            const { id, hostname, port } = asObject(info);
-            const address = /@(.*):\d+$/.exec(asString(pid))?.[1] ?? asString(hostname);
-            return { id: idOf(id), hostname: asString(hostname), address, port: asNumber(port) };
-        }),
-    };
+/** All tasks of a framework that the master remembers. */
+export async function readFrameworkTasks(master: MasterPages, id: string): Promise<TaskSummary[]> {
+    const answer = await master.readPath(`/frameworks?framework_id=${encodeURIComponent(id)}`);
+    const { frameworks } = parseAnswer(frameworksSchema, answer, "the master's list of frameworks");
+    return frameworks.flatMap(({ tasks, completed_tasks: completed }) => [...tasks, ...completed]);
 }

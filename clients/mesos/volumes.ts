@@ -1,6 +1,6 @@
 /** Persistent volumes, as the masters report them and as they lie on an agent's disk. */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { parseVolumeId } from "../marathon/storage/ids";
+import { type Resource, roleOf } from "./messages";
 
 export interface PersistentVolume {
     readonly id: string;
@@ -23,19 +23,17 @@ function readId(id: string): Pick<PersistentVolume, "id" | "app" | "path"> {
 }
 
 /** @param resources all resources of an agent, which include the volumes that no task uses */
-export function volumesIn(resources: readonly JsonObject[], hostname: string): PersistentVolume[] {
-    return resources.flatMap(({ disk, scalar, reservations }) => {
-        const { persistence, volume } = asObject(disk);
-        if (persistence === undefined) return [];
-        const { id, principal: creator } = asObject(persistence);
-        const { role, principal = creator } = asObject(objectsIn(reservations).at(-1));
+export function volumesIn(resources: readonly Resource[], hostname: string): PersistentVolume[] {
+    return resources.flatMap((resource) => {
+        const { disk, scalar, reservations } = resource;
+        if (disk?.persistence === undefined) return [];
         return {
-            path: asString(asObject(volume)["container_path"]),
-            ...readId(asString(id)),
+            path: disk.volume?.container_path,
+            ...readId(disk.persistence.id),
             hostname,
-            role: asString(role),
-            principal: asString(principal) || undefined,
-            sizeMiB: asNumber(asObject(scalar)["value"]),
+            role: roleOf(resource),
+            principal: reservations?.at(-1)?.principal ?? disk.persistence.principal,
+            sizeMiB: scalar?.value,
         };
     });
 }

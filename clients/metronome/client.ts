@@ -1,9 +1,14 @@
 /** A client for Metronome's REST API. It avoids the requests that Metronome 0.6 never answers, and repairs what its updates break. */
-import { isObject, type JsonObject, asObject, objectsIn, formatValue } from "../../common/json";
+import * as z from "zod";
+import { formatValue, isObject, type JsonObject, omitKeys } from "../../common/json";
+import { parseAnswer } from "../answer";
 import { type Endpoint, HttpError, HttpGroup, type HttpResponse, type HttpTimeouts, lacksLeader } from "../http/group";
 import { formatReasons, refusalError } from "../http/refusal";
+import { definitionSchema } from "../marathon/answers";
+import type { App } from "../../definitions/marathon";
+import { type JobRun, jobSchema, jobsSchema, type LiveJob, parseJob, runSchema } from "./answers";
 import { normalizeJob } from "../../definitions/metronome";
-import { type DependentJobs, findDependentJobs } from "../../definitions/metronome/dependents";
+import { dependenciesOf, type DependentJobs, findDependentJobs } from "../../definitions/metronome/dependents";
 import { jobToSend } from "../../definitions/metronome/versions";
 
 /**
@@ -12,6 +17,9 @@ import { jobToSend } from "../../definitions/metronome/versions";
  */
 const isLeaderless = (response: HttpResponse, method: string): boolean =>
     lacksLeader(response) || (response.status === 500 && method === "GET");
+
+const definitionsSchema = z.array(definitionSchema);
+const runsSchema = z.array(runSchema);
 
 export class MetronomeClient {
     private readonly http: HttpGroup;
@@ -48,32 +56,43 @@ export class MetronomeClient {
         throw refusalError(action, answer, fix);
     }
 
-    private async readObject(path: string): Promise<JsonObject | undefined> {
+    /** @returns undefined when the server has no such object */
+    private async find<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
         const body = await this.request(`reading ${path}`, "GET", path);
-        return isObject(body) ? body : undefined;
+        return body === undefined ? undefined : parseAnswer(schema, body, `Metronome's ${path}`);
     }
 
-    public getJob(id: string): Promise<JsonObject | undefined> {
-        return this.readObject(`/v1/jobs/${id}?embed=schedules&embed=activeRuns`);
+    private async list<T>(query: string, schema: z.ZodType<T[]>): Promise<T[]> {
+        return parseAnswer(
+            schema,
+            await this.request("reading the jobs", "GET", `/v1/jobs${query}`),
+            "Metronome's jobs",
+        );
+    }
+
+    /** Its definition, with its schedules and active runs. */
+    public getJob(id: string): Promise<App | undefined> {
+        return this.find(`/v1/jobs/${id}?embed=schedules&embed=activeRuns`, definitionSchema);
     }
 
     /** Also has the ends of the latest runs. */
-    public getJobWithHistory(id: string): Promise<JsonObject | undefined> {
-        return this.readObject(`/v1/jobs/${id}?embed=schedules&embed=activeRuns&embed=history`);
+    public getJobWithHistory(id: string): Promise<LiveJob | undefined> {
+        return this.find(`/v1/jobs/${id}?embed=schedules&embed=activeRuns&embed=history`, jobSchema);
     }
 
-    public async listJobs(): Promise<JsonObject[]> {
-        return objectsIn(await this.request("reading the jobs", "GET", "/v1/jobs"));
+    public listJobs(): Promise<App[]> {
+        return this.list("", definitionsSchema);
     }
 
     /** Asks each server once. @returns no jobs if none answers */
-    public async tryListJobs(timeoutMs: number): Promise<JsonObject[]> {
-        return objectsIn(await this.http.tryGet("/v1/jobs?embed=schedules", timeoutMs));
+    public async tryListJobs(timeoutMs: number): Promise<App[]> {
+        return definitionsSchema.safeParse(await this.http.tryGet("/v1/jobs?embed=schedules", timeoutMs)).data ?? [];
     }
 
     /** Asks each server once. @returns an empty object if none answers */
     public async tryGetInfo(timeoutMs: number): Promise<JsonObject> {
-        return asObject(await this.http.tryGet("/info", timeoutMs));
+        const info = await this.http.tryGet("/info", timeoutMs);
+        return isObject(info) ? info : {};
     }
 
     /** Asks each server once. @returns whether one answers, and accepts the login */
@@ -81,19 +100,17 @@ export class MetronomeClient {
         return (await this.http.tryGet("/v1/jobs", timeoutMs)) !== undefined;
     }
 
-    public async listJobsWithSchedules(): Promise<JsonObject[]> {
-        return objectsIn(await this.request("reading the jobs", "GET", "/v1/jobs?embed=schedules"));
+    public listJobsWithSchedules(): Promise<App[]> {
+        return this.list("?embed=schedules", definitionsSchema);
     }
 
-    public async listJobsWithRuns(): Promise<JsonObject[]> {
-        return objectsIn(await this.request("reading the jobs", "GET", "/v1/jobs?embed=activeRuns"));
+    public listJobsWithRuns(): Promise<LiveJob[]> {
+        return this.list("?embed=activeRuns", jobsSchema);
     }
 
     /** Also has the times of each job's last success and failure. */
-    public async listJobsWithResults(): Promise<JsonObject[]> {
-        return objectsIn(
-            await this.request("reading the jobs", "GET", "/v1/jobs?embed=activeRuns&embed=historySummary"),
-        );
+    public listJobsWithResults(): Promise<LiveJob[]> {
+        return this.list("?embed=activeRuns&embed=historySummary", jobsSchema);
     }
 
     public async createJob(job: JsonObject): Promise<void> {
@@ -154,10 +171,10 @@ export class MetronomeClient {
     ): Promise<boolean> {
         const job = await this.getJob(id);
         if (job === undefined) return true;
-        if (objectsIn(job["activeRuns"]).length > 0) return false;
-        const { dependencies, ...independent } = normalizeJob(job);
+        if (parseJob(job).activeRuns.length > 0) return false;
+        const independent = omitKeys(normalizeJob(job), "dependencies");
         // Otherwise it would still be started when they finish: a deletion does not stop that.
-        if (objectsIn(dependencies).length > 0) onUpdate(await this.updateInTurn(id, () => this.putJob(independent)));
+        if (dependenciesOf(job).length > 0) onUpdate(await this.updateInTurn(id, () => this.putJob(independent)));
         try {
             await this.request(`deleting job ${id}`, "DELETE", `/v1/jobs/${id}?stopCurrentJobRuns=false`);
             return true;
@@ -169,19 +186,19 @@ export class MetronomeClient {
     }
 
     /** Lists a job's active runs. */
-    public async listRuns(jobId: string): Promise<JsonObject[]> {
-        return objectsIn(await this.request(`reading the runs of ${jobId}`, "GET", `/v1/jobs/${jobId}/runs`));
+    public async listRuns(jobId: string): Promise<JobRun[]> {
+        return (await this.find(`/v1/jobs/${jobId}/runs`, runsSchema)) ?? [];
     }
 
     /** @returns the run's id */
     public async startRun(jobId: string): Promise<string> {
         const run = await this.request(`starting job ${jobId}`, "POST", `/v1/jobs/${jobId}/runs`);
-        return formatValue(asObject(run)["id"]);
+        return parseAnswer(runSchema.pick({ id: true }), run, `the new run of ${jobId}`).id;
     }
 
     /** @returns undefined when the run has ended */
-    public getRun(jobId: string, id: string): Promise<JsonObject | undefined> {
-        return this.readObject(`/v1/jobs/${jobId}/runs/${id}`);
+    public getRun(jobId: string, id: string): Promise<JobRun | undefined> {
+        return this.find(`/v1/jobs/${jobId}/runs/${id}`, runSchema);
     }
 
     /** Does nothing when the run has ended. */
@@ -194,10 +211,8 @@ export class MetronomeClient {
     }
 
     /** @returns undefined when there is no such job */
-    public async listSchedules(jobId: string): Promise<JsonObject[] | undefined> {
-        const path = `/v1/jobs/${jobId}/schedules`;
-        const schedules = await this.request(`reading the schedules of ${jobId}`, "GET", path);
-        return schedules === undefined ? undefined : objectsIn(schedules);
+    public listSchedules(jobId: string): Promise<App[] | undefined> {
+        return this.find(`/v1/jobs/${jobId}/schedules`, definitionsSchema);
     }
 
     /** For a job without a schedule. For a second schedule, the server never answers. */

@@ -41,7 +41,11 @@ export interface DiskInfo {
         readonly container_path: string;
         readonly host_path?: string;
     };
-    readonly source?: unknown;
+    readonly source?: {
+        readonly type?: string;
+        readonly mount?: { readonly root?: string };
+        readonly path?: { readonly root?: string };
+    };
 }
 
 interface Value {

@@ -1,10 +1,9 @@
 /** Reads a site's agents and queues. */
 import type { Resources } from "../../definitions/marathon/demand";
+import type { RegisteredAgent } from "../../clients/mesos/agentList";
 import { HttpMesosClient } from "../../clients/mesos/client";
-import type { AgentState, MesosState } from "../../clients/mesos/state";
-import { volumesIn } from "../../clients/mesos/volumes";
+import type { MesosState } from "../../clients/mesos/state";
 import { firstLine } from "../../common/errors";
-import { asObject, objectsIn } from "../../common/json";
 import { applyGpuPolicy, findWaitingInstances, findWaitingRuns, type Waiting } from "../../programs/sharing/waiting";
 import type { PoolCloud } from "../../provider/functions/poolCloud";
 import type { PoolPlan, SitePlan } from "../../site";
@@ -38,12 +37,12 @@ export interface Observation {
 }
 
 /** A persistent volume counts as use, and so does a framework's reservation, which may be about to get one. */
-function isInUse({ id, hostname, total, free }: AgentState, { registered }: MesosState): boolean {
-    const reserved = asObject(objectsIn(registered).find((agent) => agent["id"] === id)?.["reserved_resources_full"]);
-    const resources = Object.values(reserved).flatMap(objectsIn);
-    if (volumesIn(resources, hostname).length > 0) return true;
-    const reservations = resources.flatMap((resource) => objectsIn(resource["reservations"]));
-    return free.cpus < total.cpus || free.memMiB < total.memMiB || reservations.some(({ type }) => type === "DYNAMIC");
+function isInUse({ total, free, resources }: RegisteredAgent): boolean {
+    const isKept = resources.reserved.some(
+        ({ disk, reservations = [] }) =>
+            disk?.persistence !== undefined || reservations.some(({ type }) => type === "DYNAMIC"),
+    );
+    return isKept || free.cpus < total.cpus || free.memMiB < total.memMiB;
 }
 
 /** An agent that takes no tasks has nothing free. */
@@ -74,7 +73,7 @@ export function listSlots(
         const isAway = agents.every(({ trouble }) => trouble === "disconnected");
         const isDown = agents.every(({ trouble }) => trouble !== undefined);
         if ((isDown && cloud.findLoss(host) !== undefined) || (isAway && cloud.isZoneDown(host))) return "lost";
-        if (agents.some((agent) => isInUse(agent, mesos))) return "busy";
+        if (agents.some(isInUse)) return "busy";
         if (agents.some(({ trouble }) => trouble === undefined)) return "idle";
         const resource = resources.find(({ urn }) => urn.endsWith(agentResource(host)));
         return resource === undefined || (resource.initErrors ?? []).length > 0 ? "incomplete" : "unavailable";
@@ -140,10 +139,7 @@ export class SiteObserver {
             ...listNeeds(access.site, "queues").map((queue) =>
                 tryQueue(queue.title, readTaskQueue(access.plan, queue)),
             ),
-            tryQueue(
-                "Marathon",
-                marathon?.readPath("/v2/queue").then(findWaitingInstances).then(withPolicyOf("marathon")),
-            ),
+            tryQueue("Marathon", marathon?.readQueue().then(findWaitingInstances).then(withPolicyOf("marathon"))),
             tryQueue(
                 "Metronome",
                 metronome
@@ -155,7 +151,7 @@ export class SiteObserver {
         return { mesos, waiting: limitToRoleQuotas(queues.flat(), mesos.roles), unread };
     }
 
-    private findAgents(hosts: readonly string[], { agents }: MesosState): AgentState[] {
+    private findAgents(hosts: readonly string[], { agents }: MesosState): RegisteredAgent[] {
         const names = this.servers.access.plan.pools
             .flatMap((pool) => pool.agents)
             .flatMap(({ host, service }) =>
@@ -171,8 +167,7 @@ export class SiteObserver {
     public async closeAgents(hosts: readonly string[]): Promise<boolean> {
         for (const { id, trouble } of this.findAgents(hosts, await this.readMesos()))
             if (trouble === undefined) await this.masters.deactivateAgent(id);
-        const mesos = await this.readMesos();
-        return !this.findAgents(hosts, mesos).some((agent) => isInUse(agent, mesos));
+        return !this.findAgents(hosts, await this.readMesos()).some(isInUse);
     }
 
     /** Undoes {@link closeAgents}. */

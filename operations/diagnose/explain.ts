@@ -1,10 +1,10 @@
-/** Reads what a question needs, and has the reasons found. */
-import { readDefaultUser } from "../../definitions/marathon/server";
+/** Collects the data for `why`, and runs the diagnoses. */
 import { hasMesosCheck } from "../../definitions/marathon/upgrade";
+import { findQueueEntry } from "../../clients/marathon/queue";
 import { adviseOnDockerUser } from "../../definitions/mesos/dockerUser";
 import type { MesosState } from "../../clients/mesos/state";
+import { getTasks } from "../../clients/mesos/tasks";
 import { withGpuPolicy } from "../../definitions/placement/rule";
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import type { FrameworkStatus } from "../../programs/service/frameworkStatus";
 import { listDataSets } from "../../site/services/backup/dataSets";
 import { findGpuPolicy } from "../../site/plan/gpuPolicy";
@@ -19,18 +19,10 @@ import type { SiteServers } from "../observe/servers";
 import { readLeaderStatus } from "../observe/shares/frameworks";
 import { readDocker, reliesOnDocker } from "../observe/status/dockerStatus";
 import type { ServiceStatus } from "../observe/status/model";
-import {
-    agentStatus,
-    doubtSilence,
-    type LeadingMaster,
-    masterStatus,
-    readMaster,
-    readService,
-} from "../observe/status/serviceStatus";
+import { agentStatus, doubtSilence, masterStatus, readMaster, readService } from "../observe/status/serviceStatus";
 import { Connections } from "../observe/work/losses";
 import { type Answer, makeAnswer } from "./answer";
 import { addFailingWorkers } from "./failingWorkers";
-import { findQueueEntry } from "./launchQueue";
 import { listMissingTasks } from "./missingTasks";
 import { addMissingMounts, readMissingMounts } from "./mounts";
 import { readApp } from "./reasons/app";
@@ -42,7 +34,7 @@ import { readPod } from "./reasons/pod";
 import { explainService } from "./reasons/service";
 import type { TaskEnd } from "./reasons/taskEnd";
 import { dependsOnMesos, explainWorkload } from "./reasons/appOrPod";
-import { addCheckFailures, addOutputSize, findPodEnd, readJobEnds } from "./sandboxes";
+import { addCheckFailures, addOutputSize, findPodEnd, readJobEnds, toEnd } from "./sandboxes";
 import { explainUnserved } from "./serving";
 import { addStoppedWork } from "./stoppedWork";
 import { readUnits } from "./unitState";
@@ -109,16 +101,9 @@ const explainMissing = (kind: WorkKind, name: string): Answer =>
         ],
     });
 
-/** @param found the app, or the status of the pod */
-async function doubtInstances(
-    servers: SiteServers,
-    found: JsonObject,
-    instances: readonly Instance[],
-): Promise<readonly Instance[]> {
+async function doubtInstances(servers: SiteServers, instances: readonly Instance[]): Promise<readonly Instance[]> {
     if (instances.length === 0) return instances;
-    const ids = objectsIn(found["tasks"] ?? found["instances"]).flatMap(
-        ({ slaveId, agentId }) => asString(slaveId ?? agentId) || [],
-    );
+    const ids = instances.flatMap(({ agentId }) => agentId ?? []);
     const connections = await Connections.read(servers, ids);
     return instances.map((one) =>
         one.state !== "ended" && connections?.findDown(one.host) !== undefined ? { ...one, state: "unreachable" } : one,
@@ -135,67 +120,52 @@ export async function explainWork(
 ): Promise<Answer> {
     const { marathon, access } = servers;
     if (marathon === undefined || servers.failures.has("Marathon")) return explainUnreadable(servers, kind, id);
-    const path = kind === "app" ? `/v2/apps${id}?embed=app.readiness` : `/v2/pods${id}::status`;
     const answers = await servers.tryRead("Marathon", () =>
         Promise.all([
-            marathon.readObject(path),
-            marathon.readPath("/v2/queue?embed=lastUnusedOffers"),
-            marathon.readPath("/v2/deployments"),
-            marathon.readPath("/v2/info"),
+            kind === "app" ? marathon.readApp(id) : marathon.readPod(id),
+            marathon.readQueue(true),
+            marathon.listDeployments(),
+            marathon.readInfo(),
             marathon.getFacts(),
         ]),
     );
     if (answers === undefined) return explainUnreadable(servers, kind, id);
-    const [body, queue, deployments, info, facts] = answers;
-    if (body === undefined) return explainMissing(kind, id);
-    const found = asObject(kind === "app" ? body["app"] : body);
-    const definition = asObject(kind === "app" ? found : found["spec"]);
+    const [found, queue, deployments, info, facts] = answers;
+    if (found === undefined) return explainMissing(kind, id);
+    const { definition, version } = "spec" in found ? found.spec : found;
     const declared = access.work && listItems(access.work).find((item) => item.id === id);
     const context = {
         deployments,
         queue: findQueueEntry(queue, id),
         differences: facts === undefined ? [] : findDifferences(declared, definition, facts),
-        frameworkId: asString(asObject(info)["frameworkId"]) || undefined,
+        frameworkId: info.frameworkId,
     };
     const counted =
-        kind === "app"
-            ? readApp(found, context)
-            : readPod(found, await marathon.findCurrentReferences(id, found), context);
+        "spec" in found
+            ? readPod(found, await marathon.findCurrentReferences(found), context)
+            : readApp(found, context);
     const policy = findGpuPolicy(access.site, "marathon");
     const demand = policy === undefined ? counted.demand : withGpuPolicy(counted.demand, policy);
-    const workload = { ...counted, demand, instances: await doubtInstances(servers, found, counted.instances) };
+    const workload = { ...counted, demand, instances: await doubtInstances(servers, counted.instances) };
     let { lastEnd } = workload;
-    if (kind === "pod") lastEnd ??= await findPodEnd(servers, id, asString(definition["version"]));
-    const userAdvice = adviseOnDockerUser(definition, readDefaultUser(info));
+    if (kind === "pod") lastEnd ??= await findPodEnd(servers, id, version);
+    const userAdvice = adviseOnDockerUser(definition, info.defaultUser ?? "");
     lastEnd &&= await addOutputSize(servers, { kind, name: id }, { ...lastEnd, userAdvice });
     const dataName = listDataSets(access.site).find(
         ({ source }) => source.kind === "volumes" && source.app === id,
     )?.name;
     const mesos = dependsOnMesos(workload) ? await readMesos() : undefined;
     const instances = await addMissingMounts(servers, workload.instances);
-    const unserved = kind === "app" ? await explainUnserved(servers, id, found) : [];
+    const unserved = "spec" in found ? [] : await explainUnserved(servers, found);
     const answer = explainWorkload({ ...workload, instances, lastEnd, dataName, unserved }, mesos, nowMs);
     return hasMesosCheck(definition) ? addCheckFailures(servers, answer, nowMs) : answer;
 }
 
-/** How tasks ended, by their ids. */
-function parseEnds(tasks: readonly JsonObject[], mesos: MesosState | undefined): Map<string, TaskEnd> {
+/** How tasks ended, by their ids, as far as the leading master remembers them. */
+async function readEnds(servers: SiteServers, mesos: MesosState | undefined): Promise<Map<string, TaskEnd>> {
     const hosts = new Map(mesos?.agents.map(({ id, hostname }) => [id, hostname]));
-    return new Map(
-        tasks.map((task) => {
-            const last = objectsIn(task["statuses"]).at(-1);
-            const taskId = asString(asObject(task["task_id"])["value"]);
-            const end: TaskEnd = {
-                taskId,
-                state: asString(task["state"]),
-                message: asString(last?.["message"]),
-                reason: asString(last?.["reason"]),
-                host: hosts.get(asString(asObject(task["agent_id"])["value"])) ?? "",
-                time: asNumber(last?.["timestamp"]) * 1000,
-            };
-            return [taskId, end];
-        }),
-    );
+    const tasks = await servers.tryRead("Mesos", () => getTasks(servers.masters));
+    return new Map(tasks?.completed.map((task) => [task.id, toEnd({ ...task, host: hosts.get(task.agentId) })]));
 }
 
 export async function explainScheduledJob(
@@ -207,14 +177,17 @@ export async function explainScheduledJob(
     if (metronome === undefined || servers.failures.has("Metronome")) return explainUnreadable(servers, "job", id);
     const [job, ends] = await Promise.all([
         servers.tryRead("Metronome", () => metronome.getJobWithHistory(id)),
-        servers.isLarge ? readJobEnds(servers, id) : servers.listEndedTasks().then((tasks) => parseEnds(tasks, mesos)),
+        servers.isLarge ? readJobEnds(servers, id) : readEnds(servers, mesos),
     ]);
     if (servers.failures.has("Metronome")) return explainUnreadable(servers, "job", id);
     if (job === undefined) return explainMissing("job", id);
     const declared = access.work && listJobs(access.work).find(({ name }) => name === id);
     const config = access.site.metronome;
     const failed = findFailedTask({ job, ends });
-    const userAdvice = adviseOnDockerUser(job, config?.members === undefined ? "" : schedulerUser(access.site, config));
+    const userAdvice = adviseOnDockerUser(
+        job.definition,
+        config?.members === undefined ? "" : schedulerUser(access.site, config),
+    );
     if (failed?.taskId !== undefined)
         ends.set(failed.taskId, await addOutputSize(servers, { kind: "job", name: id }, { ...failed, userAdvice }));
     return explainJob(
@@ -223,7 +196,7 @@ export async function explainScheduledJob(
             role: config === undefined ? "*" : schedulerRole(access.site, config),
             ends,
             lostRuns: await (await Connections.read(servers))?.findLostRuns([job]),
-            differences: findJobDifferences(declared, job),
+            differences: findJobDifferences(declared, job.definition),
         },
         mesos,
         nowMs,
@@ -236,7 +209,7 @@ export async function explainDeclaredHost(
     { mesos, nowMs }: Surroundings,
 ): Promise<Answer> {
     const { plan, operator } = servers.access;
-    const leader = mesos && { agents: mesos.registered as unknown as LeadingMaster["agents"], metrics: {} };
+    const leader = mesos && { agents: mesos.agents, metrics: {} };
     const readStatus = async (spec: HostSpec): Promise<ServiceStatus> => {
         if (spec.service.kind === "mesosAgent") return agentStatus(spec, leader);
         return spec.service.kind === "mesosMaster"

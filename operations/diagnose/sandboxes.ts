@@ -2,6 +2,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { listSuspectAgents } from "../../clients/marathon/suspects";
 import { findCheckFix, readCheckFailures } from "../../clients/mesos/checkFailures";
+import type { MesosTask } from "../../clients/mesos/tasks";
 import { TaskOutput } from "../observe/logs/taskOutput";
 import type { SiteServers } from "../observe/servers";
 import { type SiteTask, type SiteTasks, TaskReader } from "../observe/tasks/siteTasks";
@@ -52,7 +53,11 @@ export async function readLastLines(servers: SiteServers, work: Work, taskId: st
         .map(stripVTControlCharacters);
 }
 
-const toEnd = (task: SiteTask): TaskEnd => ({ ...task, taskId: task.id, time: task.endedMs ?? "" });
+export const toEnd = (task: MesosTask & Pick<TaskEnd, "host">): TaskEnd => ({
+    ...task,
+    taskId: task.id,
+    time: task.endedMs,
+});
 
 /** How the latest tasks of a job ended, by their ids. */
 export async function readJobEnds(servers: SiteServers, name: string): Promise<Map<string, TaskEnd>> {

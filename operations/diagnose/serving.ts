@@ -1,14 +1,13 @@
 /** Why clients do not reach an app that runs. */
+import type { LiveApp } from "../../clients/marathon/answers";
 import { listGroups } from "../../definitions/balancer/labels";
 import { readLabelledApp } from "../../definitions/balancer/ports";
 import { adviseOn, explainSilence, findUnserved } from "../../clients/marathon/serving";
-import { asNumber, type JsonObject } from "../../common/json";
 import type { SiteServers } from "../observe/servers";
 import type { Reason } from "./answer";
 
-/** @param app as Marathon returns it */
-export async function explainUnserved(servers: SiteServers, id: string, app: JsonObject): Promise<Reason[]> {
-    if (listGroups(readLabelledApp(app)).length === 0 || asNumber(app["instances"]) === 0) return [];
+export async function explainUnserved(servers: SiteServers, { id, definition, instances }: LiveApp): Promise<Reason[]> {
+    if (listGroups(readLabelledApp(definition)).length === 0 || instances === 0) return [];
     const answers = await servers.askBalancers(id);
     const silence = explainSilence(answers);
     if (silence !== undefined)

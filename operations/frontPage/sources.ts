@@ -3,12 +3,13 @@ import { readFileSync } from "node:fs";
 import { readFrameworkLeader } from "../../clients/frameworkLeader";
 import { type Endpoint, HttpGroup } from "../../clients/http/group";
 import { MarathonClient } from "../../clients/marathon/client";
+import { readAgentList } from "../../clients/mesos/agentList";
 import { HttpMesosClient } from "../../clients/mesos/client";
-import { parseRoles, type RoleState } from "../../clients/mesos/state";
+import { readRoles, type RoleState } from "../../clients/mesos/state";
 import { MetronomeClient } from "../../clients/metronome/client";
 import type { ReleaseRow } from "../../clients/releases/row";
 import { groupBy } from "../../common/groupBy";
-import { asObject, isObject } from "../../common/json";
+import { isObject } from "../../common/json";
 import { compareNames } from "../../common/wording";
 import type { FrontPageFile, SchedulerAccess, WorkSubject } from "../../programs/pages/settings";
 import type { FrameworkStatus } from "../../programs/service/frameworkStatus";
@@ -62,7 +63,7 @@ const createMesosClient = ({ masters, credential, tls }: FrontPageFile["mesos"])
 function connectMesos(settings: FrontPageFile["mesos"]): Source {
     const client = createMesosClient(settings);
     const read = async (): Promise<Reading> => {
-        const roles = parseRoles(await client.readPath("/roles"));
+        const roles = await readRoles(client);
         return { roles, work: listQuotas(roles) };
     };
     return { title: "Mesos", read };
@@ -72,14 +73,11 @@ function connectMarathon(access: SchedulerAccess, masters: HttpMesosClient): Sou
     const client = new MarathonClient(toEndpoint(access), TIMEOUTS);
     const read = async (): Promise<Reading> => {
         // Masters that do not answer are a gap of their own.
-        const down = masters.readPath("/slaves").then(
-            (list) => createFindDown([asObject(list)]),
+        const down = readAgentList(masters).then(
+            (list) => createFindDown([list]),
             () => undefined,
         );
-        const [{ apps, pods }, queue] = await Promise.all([
-            readMarathonStates(client, down),
-            client.readPath("/v2/queue"),
-        ]);
+        const [{ apps, pods }, queue] = await Promise.all([readMarathonStates(client, down), client.readQueue()]);
         return { work: [...listStates("app", apps), ...listStates("pod", pods)], waiting: findWaitingInstances(queue) };
     };
     return { title: "Marathon", isScheduler: true, read };

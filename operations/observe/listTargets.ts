@@ -87,7 +87,9 @@ export function listFrameworks(
         };
     });
     const known = new Set(own.flatMap(({ aliases = [] }) => aliases));
-    const registered = (mesos?.frameworks ?? []).filter(({ principal }) => !known.has(principal));
+    const registered = (mesos?.frameworks ?? []).filter(
+        ({ principal }) => principal === undefined || !known.has(principal),
+    );
     const missing = servers.access.plan.frameworks
         .map(({ principal }) => principal)
         .filter((principal) => !known.has(principal) && registered.every((one) => one.principal !== principal));

@@ -6,11 +6,11 @@ import { MarathonClient } from "../../clients/marathon/client";
 import { type AgentAddress, AgentClient } from "../../clients/mesos/agent";
 import { MAX_AGENTS_OF_SMALL_SITE } from "../../clients/mesos/agentTasks";
 import { HttpMesosClient } from "../../clients/mesos/client";
-import { parseMesosState, type MesosState } from "../../clients/mesos/state";
+import { type MesosState, readMesosState } from "../../clients/mesos/state";
+import { readTaskSummaries, type TaskSummary } from "../../clients/mesos/tasks";
 import { MetronomeClient } from "../../clients/metronome/client";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
-import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import type { SitePlan, WorkPlan } from "../../site";
 import { planBalancerAccess } from "../../site/services/discovery/balancerAccess";
 import { routeTo, routeToScheduler } from "../../site/plan/routes";
@@ -126,48 +126,27 @@ export class SiteServers {
 
     public readMesos(): Promise<MesosState | undefined> {
         const pools = new Map(Array.from(this.agents.values(), ({ hostname, pool }) => [hostname, pool]));
-        return this.tryRead("Mesos", async () => {
-            const [slaves, roles, frameworks, schedule, maintenance] = await Promise.all([
-                this.masters.readPath("/slaves"),
-                this.masters.readPath("/roles"),
-                this.masters.callOperatorApi("GET_FRAMEWORKS", {}),
-                this.masters.readPath("/maintenance/schedule"),
-                this.masters.readPath("/maintenance/status"),
-            ]);
-            return parseMesosState({ slaves, roles, frameworks, schedule, maintenance }, (host) => pools.get(host));
-        });
+        return this.tryRead("Mesos", () => readMesosState(this.masters, (hostname) => pools.get(hostname)));
     }
 
-    /** Ended tasks, as far as the leading master remembers them. */
-    public async listEndedTasks(): Promise<JsonObject[]> {
-        const answer = await this.tryRead("Mesos", () => this.masters.callOperatorApi("GET_TASKS", {}));
-        return objectsIn(asObject(answer?.["get_tasks"])["completed_tasks"]);
-    }
-
-    /** @returns the query that selects Marathon in the master's lists; undefined if Marathon does not answer */
-    public async selectMarathon(): Promise<string | undefined> {
-        const id = asString(asObject(await this.marathon?.http.tryGet("/v2/info", 3000))["frameworkId"]);
-        return id === "" ? undefined : `framework_id=${encodeURIComponent(id)}`;
-    }
-
-    /** The tasks that Marathon has started last, the newest first, as `/tasks` lists them. */
-    public async listLatestTasks(): Promise<JsonObject[] | undefined> {
-        const filter = await this.selectMarathon();
-        if (filter === undefined) return undefined;
-        return objectsIn(asObject(await this.masters.readPath(`/tasks?${filter}&limit=${LATEST_TASKS}`))["tasks"]);
+    /** The tasks that Marathon has started last, the newest first; undefined if Marathon does not answer. */
+    public async listLatestTasks(): Promise<TaskSummary[] | undefined> {
+        const id = (await this.marathon?.tryReadInfo())?.frameworkId;
+        return id === undefined
+            ? undefined
+            : readTaskSummaries(this.masters, { framework_id: id, limit: `${LATEST_TASKS}` });
     }
 
     /** Ids of the apps, or of the pods. */
     public async listIds(kind: "app" | "pod"): Promise<string[]> {
         const { marathon } = this;
-        if (marathon === undefined) return [];
-        const answer = await this.tryRead("Marathon", () => marathon.readPath(`/v2/${kind}s`));
-        return objectsIn(Array.isArray(answer) ? answer : asObject(answer)["apps"]).map(({ id }) => asString(id));
+        const definitions = marathon && (await this.tryRead("Marathon", () => marathon.listDefinitions(kind)));
+        return (definitions ?? []).map(({ id }) => id);
     }
 
     public async listJobs(): Promise<string[]> {
         const { metronome } = this;
         const jobs = metronome && (await this.tryRead("Metronome", () => metronome.listJobs()));
-        return (jobs ?? []).map(({ id }) => asString(id));
+        return (jobs ?? []).map(({ id }) => id);
     }
 }

@@ -1,10 +1,10 @@
 /** Corrects what restored masters remember: masters that no longer run, and agents that will never return. */
 import { HttpMesosClient } from "../../clients/mesos/client";
+import { getAgents } from "../../clients/mesos/operator";
 import { listOrphans } from "../../clients/mesos/orphans";
 import { sessionOptionsVia } from "../../clients/zookeeper/client";
 import { ZooKeeperSession } from "../../clients/zookeeper/session";
 import { UserError } from "../../common/errors";
-import { asObject, objectsIn, formatValue } from "../../common/json";
 import { withAuthorities } from "../../site/plan/certificates";
 import { zookeeperSecret } from "../../site/plan/principals";
 import { routeTo, routeToMembers } from "../../site/plan/routes";
@@ -43,14 +43,8 @@ export interface RegisteredAgents {
 }
 
 export async function readAgents(mesos: HttpMesosClient): Promise<RegisteredAgents> {
-    const agents = asObject((await mesos.callOperatorApi("GET_AGENTS", {}))["get_agents"]);
-    return {
-        activeCount: objectsIn(agents["agents"]).filter(({ active }) => active === true).length,
-        missing: objectsIn(agents["recovered_agents"]).map(({ id, hostname }) => ({
-            id: formatValue(asObject(id)["value"]),
-            hostname: formatValue(hostname),
-        })),
-    };
+    const { agents, awaited } = await getAgents(mesos);
+    return { activeCount: agents.filter(({ active }) => active).length, missing: awaited };
 }
 
 /**

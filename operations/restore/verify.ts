@@ -1,10 +1,11 @@
 /** Completes and verifies a restored site: agents, apps, the settings of the backup, and the declaration. */
-import type { HttpGroup } from "../../clients/http/group";
+import { HttpError } from "../../clients/http/group";
+import type { LiveApp } from "../../clients/marathon/answers";
 import { MarathonClient } from "../../clients/marathon/client";
-import { parseAppStatus } from "../../clients/marathon/status";
+import { summarizeApp } from "../../clients/marathon/status";
 import { isTaskHealthy } from "../../clients/marathon/taskHealth";
 import type { HttpMesosClient } from "../../clients/mesos/client";
-import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import { getQuotas, getWeights } from "../../clients/mesos/operator";
 import { formatCount } from "../../common/wording";
 import { routeToMembers } from "../../site/plan/routes";
 import { createDeployment } from "../../stack/deploy/deployment";
@@ -41,14 +42,14 @@ interface AppCounts {
 }
 
 /** Marathon takes the tasks of a missing agent to be running until the masters give it up. */
-function countInstances(app: JsonObject, missingIds: readonly string[]): AppCounts {
-    const { instances, running, healthy } = parseAppStatus(app);
-    const stranded = objectsIn(app["tasks"]).filter(({ slaveId }) => missingIds.includes(asString(slaveId)));
+function countInstances(app: LiveApp, missingIds: readonly string[]): AppCounts {
+    const { instances, running, healthy } = summarizeApp(app);
+    const stranded = (app.tasks ?? []).filter(({ slaveId }) => slaveId !== undefined && missingIds.includes(slaveId));
     const seemRunning = stranded.filter(({ state }) => state === "TASK_RUNNING");
-    const hasChecks = objectsIn(app["healthChecks"]).length > 0;
+    const hasChecks = app.healthChecks.length > 0;
     const seemHealthy = hasChecks ? stranded.filter((task) => isTaskHealthy(task, app)) : seemRunning;
     return {
-        id: asString(app["id"]),
+        id: app.id,
         instances,
         running: running - seemRunning.length,
         healthy: Math.max(0, healthy - seemHealthy.length),
@@ -82,7 +83,7 @@ interface AwaitedApps {
 
 /** Waits until all instances of the apps are healthy. */
 export async function waitForApps(
-    marathon: Pick<HttpGroup, "requestJson">,
+    marathon: Pick<MarathonClient, "listApps">,
     timeoutSec = APPS_SEC,
     { only, missingIds = [] }: AwaitedApps = {},
 ): Promise<{ taskCount: number; problems: string[] }> {
@@ -92,10 +93,12 @@ export async function waitForApps(
     const apps = await pollUntil(
         timeoutSec,
         async () => {
-            const { status, body } = await marathon.requestJson("GET", "/v2/apps?embed=apps.counts&embed=apps.tasks");
-            return status === 200
-                ? objectsIn(asObject(body)["apps"]).map((app) => countInstances(app, missingIds))
-                : status;
+            try {
+                return (await marathon.listApps("tasks")).map((app) => countInstances(app, missingIds));
+            } catch (error) {
+                if (error instanceof HttpError) return error.status;
+                throw error;
+            }
         },
         (answer) => typeof answer === "object" && !answer.some(mayRecover),
     );
@@ -108,14 +111,9 @@ export async function waitForApps(
 
 /** Quotas and weights of the backup that the leader does not have. */
 export async function findMissingSettings(mesos: HttpMesosClient, backup: RegistryFacts): Promise<string[]> {
-    const quotas = asObject(asObject((await mesos.callOperatorApi("GET_QUOTA", {}))["get_quota"])["status"]);
-    const weights = objectsIn(
-        asObject((await mesos.callOperatorApi("GET_WEIGHTS", {}))["get_weights"])["weight_infos"],
-    );
-    const limited = [...objectsIn(quotas["configs"]), ...objectsIn(quotas["infos"])].map(({ role }) => role);
-    const missingWeights = Object.entries(backup.weights).filter(
-        ([role, weight]) => !weights.some((info) => info["role"] === role && info["weight"] === weight),
-    );
+    const limited = (await getQuotas(mesos)).map(({ role }) => role);
+    const weights = await getWeights(mesos);
+    const missingWeights = Object.entries(backup.weights).filter(([role, weight]) => weights.get(role) !== weight);
     return [
         ...backup.quotas.filter((role) => !limited.includes(role)).map((role) => `quota of ${role}`),
         ...missingWeights.map(([role]) => `weight of ${role}`),
@@ -139,7 +137,7 @@ async function verifySite(context: RescueContext): Promise<string[]> {
     if (marathon !== undefined) {
         const apps = await progress.runStep(
             "apps",
-            () => waitForApps(marathon.http, APPS_SEC, { missingIds: missing.map(({ id }) => id) }),
+            () => waitForApps(marathon, APPS_SEC, { missingIds: missing.map(({ id }) => id) }),
             ({ taskCount }) => formatCount(taskCount, "task"),
         );
         progress.conclude(`tasks of apps: ${apps.taskCount} running`);

@@ -1,10 +1,10 @@
 /** Ends the tasks and deletes the volumes of a framework that has no scheduler. */
 import type { OperatorApi } from "../../clients/mesos/client";
+import type { Resource } from "../../clients/mesos/messages";
 import { listOrphans, listReservations } from "../../clients/mesos/orphans";
 import { formatVolume } from "../../clients/mesos/volumes";
 import { adviseConsent, confirms } from "../../common/consent";
 import { firstLine, UsageError, UserError } from "../../common/errors";
-import { asObject, type JsonObject } from "../../common/json";
 import { pollUntil } from "../../common/poll";
 import { formatCount } from "../../common/wording";
 import type { SitePlan } from "../../site/plan/types";
@@ -12,7 +12,7 @@ import type { SitePlan } from "../../site/plan/types";
 const PAUSE_MS = 1000;
 const TIMEOUT_SEC = 120;
 
-const isVolume = ({ disk }: JsonObject): boolean => "persistence" in asObject(disk);
+const isVolume = ({ disk }: Resource): boolean => disk?.persistence !== undefined;
 
 /** A volume can be destroyed only once its task has ended, and its disk released only after that. */
 async function releaseAll(masters: OperatorApi, id: string): Promise<void> {

@@ -1,7 +1,7 @@
 /** Follows one run of a job to its end. Metronome knows its result, Mesos its tasks. */
 import { adviseOnDockerUser } from "../../definitions/mesos/dockerUser";
+import type { JobRun, LiveJob } from "../../clients/metronome/answers";
 import type { MetronomeClient } from "../../clients/metronome/client";
-import { asNumber, asObject, type JsonObject, objectsIn } from "../../common/json";
 import { keepPolling } from "../../common/poll";
 import { explainEnd } from "../diagnose/reasons/taskEnd";
 import { describeTask, type TaskLogs } from "../observe/logs/taskLogs";
@@ -41,7 +41,7 @@ async function trackTasks({ reader, logs, job, run, log }: RunRequest): Promise<
     }
 }
 
-function explainFailure(job: string, definition: JsonObject, task: SiteTask | undefined): RunResult {
+function explainFailure({ id: job, definition, memMiB }: LiveJob, task: SiteTask | undefined): RunResult {
     if (task?.hasEnded !== true)
         return {
             state: "failed",
@@ -49,7 +49,7 @@ function explainFailure(job: string, definition: JsonObject, task: SiteTask | un
             fix: `\`pulumi-mesos why ${job}\` shows what is known`,
         };
     const end = { ...task, taskId: task.id, time: task.endedMs ?? "", userAdvice: adviseOnDockerUser(definition, "") };
-    const { text, fix = "" } = explainEnd("Its task", end, asNumber(asObject(definition["run"])["mem"]), job);
+    const { text, fix = "" } = explainEnd("Its task", end, memMiB, job);
     return { state: "failed", reason: text, fix };
 }
 
@@ -58,18 +58,14 @@ async function readResult(request: RunRequest): Promise<RunResult> {
     let poll = 0;
     const probe = async (): Promise<RunResult | undefined> => {
         poll++;
-        const definition = (await metronome.getJobWithHistory(job)) ?? {};
+        const live = await metronome.getJobWithHistory(job);
         await trackTasks(request);
         await logs.readNew();
-        const history = asObject(definition["history"]);
-        const findIn = (list: string): JsonObject | undefined => objectsIn(history[list]).find(({ id }) => id === run);
-        const success = findIn("successfulFinishedRuns");
-        const entry = success ?? findIn("failedFinishedRuns");
-        const taskIds = Array.isArray(entry?.["tasks"]) ? entry["tasks"] : [];
-        const isRead = taskIds.every((id) => logs.tasks.some((task) => task.id === id && task.hasEnded));
+        const entry = live?.finishedRuns.find(({ id }) => id === run);
+        const isRead = (entry?.tasks ?? []).every((id) => logs.tasks.some((task) => task.id === id && task.hasEnded));
         const isLast = poll === POLLS_AFTER_END;
-        if (entry !== undefined && (isRead || isLast))
-            return success === undefined ? explainFailure(job, definition, logs.tasks.at(-1)) : { state: "succeeded" };
+        if (live !== undefined && entry !== undefined && (isRead || isLast))
+            return entry.hasFailed ? explainFailure(live, logs.tasks.at(-1)) : { state: "succeeded" };
         if (isLast)
             return {
                 state: "unknown",
@@ -93,9 +89,9 @@ export async function followRun(request: RunRequest): Promise<RunResult> {
             await metronome.stopRun(job, run);
             return { state: "stopped" };
         }
-        const tasks = objectsIn(active["tasks"]);
+        const { tasks } = active;
         // Listing all tasks is expensive on a large site.
-        const isKnown = ({ id, status }: JsonObject): boolean =>
+        const isKnown = ({ id, status }: JobRun["tasks"][number]): boolean =>
             logs.tasks.some((task) => task.id === id && task.state === status);
         if (!tasks.every(isKnown) || poll % POLLS_PER_LISTING === 0) await trackTasks(request);
         await logs.readNew();

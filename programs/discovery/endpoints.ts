@@ -1,6 +1,7 @@
 /** Where clients reach the ports of a task. It depends on the network of its app. */
+import type { MarathonTask } from "../../clients/marathon/answers";
 import { portMappingsOf } from "../../definitions/balancer/ports";
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import { asNumber, asObject, type JsonObject, objectsIn } from "../../common/json";
 
 /** A task's addresses and ports. A balancer saves them to a file, so fields keep their names. */
 export interface Endpoints {
@@ -37,15 +38,11 @@ const isAddress = (text: string): boolean => /^[A-Za-z0-9.-]+$/.test(text);
  */
 export function readEndpoints(
     app: JsonObject,
-    task: JsonObject,
+    { host = "", ipAddresses, ports: hostPorts }: MarathonTask,
     agents: Readonly<Record<string, string>>,
 ): Endpoints | undefined {
-    const host = asString(task["host"]);
     const agent = agents[host] ?? host;
-    const ownAddress = asString(
-        objectsIn(task["ipAddresses"]).find(({ protocol }) => protocol !== "IPv6")?.["ipAddress"],
-    );
-    const hostPorts = Array.isArray(task["ports"]) ? task["ports"].map(asNumber) : [];
+    const ownAddress = ipAddresses.find(({ protocol }) => protocol !== "IPv6")?.ipAddress ?? "";
     const mode = networkMode(app);
     // In a bridge, the own address is valid only on the agent itself.
     const address = mode === "bridge" ? agent : ownAddress || agent;

@@ -1,7 +1,10 @@
 /** The ports and running tasks of Marathon's apps. A balancer saves them to a file, so fields keep their names. */
+import * as z from "zod";
+import { parseAnswer } from "../../clients/answer";
+import { appFields, isCurrentVersion, type MarathonTask, withDefinition } from "../../clients/marathon/answers";
 import { type LabelledApp, portMappingsOf, readLabelledApp } from "../../definitions/balancer/ports";
 import { healthResultsOf } from "../../clients/marathon/taskHealth";
-import { asNumber, asObject, asString, isObject, type JsonObject, objectsIn } from "../../common/json";
+import { asString, type JsonObject, objectsIn } from "../../common/json";
 import { type Endpoints, readEndpoints } from "./endpoints";
 
 export interface Task extends Endpoints {
@@ -28,78 +31,77 @@ export interface Service extends LabelledApp {
     readonly starting?: readonly Task[];
 }
 
+const answerSchema = z.object({ apps: z.array(withDefinition(appFields)) });
+type ListedApp = z.infer<typeof answerSchema>["apps"][number];
+
 /** Marathon's default for `maxConsecutiveFailures`. */
 const MAX_DOUBTFUL_FAILURES = 3;
 
 /** Marathon knows a task's ports from its launch, which gives a load balancer time to reload before the task runs. */
-const isLaunching = ({ state }: JsonObject): boolean => state === "TASK_STAGING" || state === "TASK_STARTING";
+const isLaunching = ({ state }: MarathonTask): boolean => state === "TASK_STAGING" || state === "TASK_STARTING";
 
 /** Whether a task runs and has not failed a health check. */
-function isAlive(task: JsonObject): boolean {
-    if (task["state"] !== undefined && task["state"] !== "TASK_RUNNING") return false;
-    return healthResultsOf(task).every(({ alive }) => alive === true);
-}
+const isAlive = (task: MarathonTask): boolean =>
+    task.state === "TASK_RUNNING" && healthResultsOf(task).every(({ alive }) => alive);
 
 /**
  * A new task is ready after a result from each of its health checks. A task that was ready before stays ready without results, because a
  * new leader of Marathon does not know those of its predecessor.
  */
-const isChecked = (task: JsonObject, checkCount: number, readyBefore: ReadonlySet<string>): boolean =>
-    healthResultsOf(task).length >= checkCount || readyBefore.has(asString(task["id"]));
+const isChecked = (task: MarathonTask, checkCount: number, readyBefore: ReadonlySet<string>): boolean =>
+    healthResultsOf(task).length >= checkCount || readyBefore.has(task.id);
 
 /**
  * A Marathon that is starting, pauses or loses its network finds all tasks unhealthy at once. HAProxy runs the same HTTP check, so it
  * can judge the tasks that it already has.
  */
-function listDoubtful({ healthChecks, tasks }: JsonObject): JsonObject[] {
-    if (!objectsIn(healthChecks).every(({ protocol, port }) => protocol === "HTTP" && port === undefined)) return [];
-    return objectsIn(tasks).filter((task) => task["state"] === "TASK_RUNNING" && !isAlive(task));
+function listDoubtful({ healthChecks, tasks = [] }: ListedApp): MarathonTask[] {
+    if (!healthChecks.every(({ protocol, port }) => protocol === "HTTP" && port === undefined)) return [];
+    return tasks.filter((task) => task.state === "TASK_RUNNING" && !isAlive(task));
 }
 
-const keepsFailing = (task: JsonObject): boolean =>
-    healthResultsOf(task).some(({ consecutiveFailures }) => asNumber(consecutiveFailures) > MAX_DOUBTFUL_FAILURES);
+const keepsFailing = (task: MarathonTask): boolean =>
+    healthResultsOf(task).some(({ consecutiveFailures = 0 }) => consecutiveFailures > MAX_DOUBTFUL_FAILURES);
 
 /** Marathon checks readiness only during a deployment, and only that of the tasks which the deployment has started. */
 function awaitsReadiness(
-    task: JsonObject,
-    app: JsonObject,
+    task: MarathonTask,
+    app: ListedApp,
     readyBefore: ReadonlySet<string>,
     startingBefore: ReadonlySet<string>,
 ): boolean {
-    const id = asString(task["id"]);
-    const result = objectsIn(app["readinessCheckResults"]).find(({ taskId }) => taskId === id);
-    if (result !== undefined) return result["ready"] !== true;
-    if (objectsIn(app["readinessChecks"]).length === 0 || objectsIn(app["deployments"]).length === 0) return false;
+    const { id } = task;
+    const result = app.readinessCheckResults.find(({ taskId }) => taskId === id);
+    if (result !== undefined) return !result.ready;
+    if (app.readinessChecks.length === 0 || app.deployments.length === 0) return false;
     // A rollback forgets the results of the deployment that it replaces.
-    return !readyBefore.has(id) && (task["version"] === app["version"] || startingBefore.has(id));
+    return !readyBefore.has(id) && (task.version === app.version || startingBefore.has(id));
 }
 
-const readChangedAt = (app: JsonObject): string => asString(asObject(app["versionInfo"])["lastConfigChangeAt"]);
-
 function readTasks(
-    app: JsonObject,
+    app: ListedApp,
     readyBefore: ReadonlySet<string>,
     startingBefore: ReadonlySet<string>,
     agents: Readonly<Record<string, string>>,
 ): Pick<Service, "tasks" | "starting"> {
-    const checkCount = objectsIn(app["healthChecks"]).length;
-    const alive = objectsIn(app["tasks"]).filter(isAlive);
-    const parseTasks = (tasks: readonly JsonObject[]): Task[] =>
+    const checkCount = app.healthChecks.length;
+    const alive = (app.tasks ?? []).filter(isAlive);
+    const parseTasks = (tasks: readonly MarathonTask[]): Task[] =>
         tasks
             .flatMap((task): Task[] => {
-                const endpoints = readEndpoints(app, task, agents);
-                const isOld = asString(task["version"] ?? readChangedAt(app)) < readChangedAt(app) || undefined;
-                return endpoints === undefined ? [] : [{ id: asString(task["id"]), isOld, ...endpoints }];
+                const endpoints = readEndpoints(app.definition, task, agents);
+                const isOld = !isCurrentVersion(app, task.version) || undefined;
+                return endpoints === undefined ? [] : [{ id: task.id, isOld, ...endpoints }];
             })
             .sort((a, b) => (a.id < b.id ? -1 : 1));
-    const isReady = (task: JsonObject): boolean =>
+    const isReady = (task: MarathonTask): boolean =>
         isChecked(task, checkCount, readyBefore) && !awaitsReadiness(task, app, readyBefore, startingBefore);
     const unchecked = alive.filter((task) => !isReady(task));
-    const isKnown = ({ id }: JsonObject): boolean => readyBefore.has(asString(id)) || startingBefore.has(asString(id));
+    const isKnown = ({ id }: MarathonTask): boolean => readyBefore.has(id) || startingBefore.has(id);
     const doubtful = listDoubtful(app).filter(isKnown);
     // Tasks are given up together: a new one that outlasts its grace period may still replace those that serve or have only just failed.
     const isDown = alive.length === 0 && doubtful.every(keepsFailing);
-    const launching = objectsIn(app["tasks"]).filter(isLaunching);
+    const launching = (app.tasks ?? []).filter(isLaunching);
     const starting = parseTasks([...launching, ...unchecked, ...(isDown ? [] : doubtful)]);
     return {
         tasks: parseTasks(alive.filter(isReady)),
@@ -126,15 +128,15 @@ export function parseServices(
     previous: readonly Service[] = [],
     agents: Readonly<Record<string, string>> = {},
 ): Service[] {
-    if (!isObject(answer) || !Array.isArray(answer["apps"])) throw new Error("Marathon's answer has no apps");
+    const { apps } = parseAnswer(answerSchema, answer, "Marathon's apps");
     const readyBefore = new Set(previous.flatMap(({ tasks }) => tasks.map(({ id }) => id)));
     const startingBefore = new Set(previous.flatMap(({ starting = [] }) => starting.map(({ id }) => id)));
-    return objectsIn(answer["apps"])
+    return apps
         .map((app) => ({
-            app: asString(app["id"]),
-            changedAt: readChangedAt(app) || undefined,
-            ...readLabelledApp(app),
-            portNames: readPortNames(app),
+            app: app.id,
+            changedAt: app.versionInfo?.lastConfigChangeAt,
+            ...readLabelledApp(app.definition),
+            portNames: readPortNames(app.definition),
             ...readTasks(app, readyBefore, startingBefore, agents),
         }))
         .sort((a, b) => (a.app < b.app ? -1 : 1));

@@ -1,5 +1,8 @@
 /** Metrics of Mesos, ZooKeeper and Marathon in the text format of Prometheus. */
+import { parseAnswer } from "../../clients/answer";
 import type { DiscoveryReport } from "../../clients/discoveryReport";
+import { appsSchema } from "../../clients/marathon/answers";
+import { summarizeApp } from "../../clients/marathon/status";
 import { parseRoles } from "../../clients/mesos/state";
 import { formatSample } from "../service/prometheus";
 
@@ -53,20 +56,15 @@ export function zookeeperSamples(mntr: string): Sample[] {
     return samples;
 }
 
-const readCount = (value: unknown): number => (typeof value === "number" ? value : 0);
-
 /** Requested, running and serving tasks of each app, from Marathon's answer to `GET /v2/apps?embed=apps.counts`. */
 export function appSamples(answer: unknown): Sample[] {
-    const { apps } = (answer ?? {}) as { apps?: unknown };
-    if (!Array.isArray(apps)) throw new Error("the answer has no apps");
-    return (apps as Record<string, unknown>[]).flatMap((app) => {
-        const labels = { app: String(app["id"]) };
-        const isChecked = Array.isArray(app["healthChecks"]) && app["healthChecks"].length > 0;
-        const serving = app[isChecked ? "tasksHealthy" : "tasksRunning"];
+    return parseAnswer(appsSchema, answer, "Marathon's apps").apps.flatMap((app) => {
+        const labels = { app: app.id };
+        const { instances, running, healthy } = summarizeApp(app);
         return [
-            { name: "marathon_app_instances", value: readCount(app["instances"]), labels },
-            { name: "marathon_app_tasks_running", value: readCount(app["tasksRunning"]), labels },
-            { name: "marathon_app_tasks_serving", value: readCount(serving), labels },
+            { name: "marathon_app_instances", value: instances, labels },
+            { name: "marathon_app_tasks_running", value: running, labels },
+            { name: "marathon_app_tasks_serving", value: healthy, labels },
         ];
     });
 }

@@ -1,6 +1,7 @@
 /** Connects a {@link TaskTracker} with Mesos: makes the calls that it decides on, and passes on what Mesos reports. */
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
+import { readAgentList } from "../../clients/mesos/agentList";
 import {
     CallFailed,
     type Capability,
@@ -15,7 +16,6 @@ import {
     type TaskInfo,
     type TaskStatus,
 } from "../../clients/scheduler";
-import { asObject, objectsIn } from "../../common/json";
 import { lookUp } from "../../common/lookup";
 import type { FrameworkStatus } from "./frameworkStatus";
 import type { MissingTasks, PlacedTask } from "./placing";
@@ -121,10 +121,11 @@ export abstract class TaskFramework<T extends KnownTask, M extends MissingTasks,
         let endMs = Date.now() + AGENTS_RETURN_MS;
         tracker.recoverUntil(endMs);
         for (let waitMs = 1000; !this.isStopped; waitMs = Math.min(AGENTS_RETURN_MS, 1.5 * waitMs)) {
-            const agents = await lookUp(readMaster(scheduler.master, "/slaves", this.parts));
+            const agents = await lookUp(
+                readAgentList({ readPath: (path) => readMaster(scheduler.master, path, this.parts) }),
+            );
             const request = await lookUp(scheduler.reconcileTasks());
-            const isWaiting =
-                agents.kind === "known" && objectsIn(asObject(agents.value)["recovered_slaves"]).length > 0;
+            const isWaiting = agents.kind === "known" && agents.value.awaited.length > 0;
             if (request.kind === "known" && !isWaiting) {
                 endMs = Math.min(endMs, Date.now() + RECOVERY_MS);
                 tracker.recoverUntil(endMs);

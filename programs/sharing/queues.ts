@@ -5,19 +5,14 @@ import type { Endpoint, HttpTimeouts } from "../../clients/http/group";
 import { MarathonClient } from "../../clients/marathon/client";
 import { isResident } from "../../definitions/marathon/defaults";
 import { listInstances } from "../../clients/marathon/instances";
+import type { QueueEntry } from "../../clients/marathon/queue";
 import { findOwner } from "../../clients/mesos/taskOwner";
+import { readTaskSummaries } from "../../clients/mesos/tasks";
+import type { LiveJob } from "../../clients/metronome/answers";
 import { MetronomeClient } from "../../clients/metronome/client";
 import { readSecretFile } from "../../clients/scheduler";
-import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import type { QueueSettings } from "./settings";
-import {
-    applyGpuPolicy,
-    findWaitingRuns,
-    findWaitingTasks,
-    listQueueEntries,
-    parseQueueEntry,
-    type Waiting,
-} from "./waiting";
+import { applyGpuPolicy, findWaitingRuns, findWaitingTasks, needsRoom, toWaiting, type Waiting } from "./waiting";
 
 /** The next survey asks again. */
 const TIMEOUTS: HttpTimeouts = { answerMs: 5000, failoverMs: 1000, retryMs: 300 };
@@ -32,13 +27,13 @@ export interface Queue {
     readonly read: () => Promise<Waiting[]>;
 }
 
-async function readEntry(client: MarathonClient, entry: JsonObject): Promise<Waiting> {
-    const work = parseQueueEntry(entry);
+async function readEntry(client: MarathonClient, entry: QueueEntry): Promise<Waiting> {
+    const work = toWaiting(entry);
     const { count, demand } = work;
     // The masters do not say which of an agent's disks could take the volume.
     if (count === 0 || (demand.disks ?? []).length > 0) return { ...work, count: 0 };
-    const definition = asObject(entry["app"] ?? entry["pod"]);
-    const instances = await listInstances(client, "app" in entry ? "app" : "pod", asString(definition["id"]));
+    const { kind, definition } = entry;
+    const instances = await listInstances(client, kind, definition.id);
     const placedOn = instances.flatMap(({ isCurrent, host }) => (isCurrent ? (host ?? []) : []));
     // An instance that already has a volume waits for its own reservation, which no worker uses.
     return {
@@ -53,17 +48,17 @@ async function readEntry(client: MarathonClient, entry: JsonObject): Promise<Wai
  * master knows such tasks, and sorts them first (`TaskComparator` in readonly_handler.cpp).
  */
 export async function findUnplacedRuns(
-    jobs: readonly JsonObject[],
+    jobs: readonly LiveJob[],
     role: string,
     readMaster: MasterReader,
 ): Promise<Waiting[]> {
     if (findWaitingRuns(jobs, role).every(({ count }) => count === 0)) return [];
-    const { tasks } = asObject(await readMaster(`/tasks?order=asc&limit=${MAX_STAGING_TASKS}`));
-    const owners = objectsIn(tasks).map(({ id }) => findOwner(asString(id), "", false));
+    const tasks = await readTaskSummaries({ readPath: readMaster }, { order: "asc", limit: `${MAX_STAGING_TASKS}` });
+    const owners = tasks.map(({ id }) => findOwner(id, "", false));
     const placed = new Set(owners.flatMap((owner) => (owner.kind === "job" ? owner.run : [])));
-    const withoutPlaced = (job: JsonObject): JsonObject => ({
+    const withoutPlaced = (job: LiveJob): LiveJob => ({
         ...job,
-        activeRuns: objectsIn(job["activeRuns"]).filter(({ id }) => !placed.has(asString(id))),
+        activeRuns: job.activeRuns.filter(({ id }) => !placed.has(id)),
     });
     return findWaitingRuns(jobs.map(withoutPlaced), role);
 }
@@ -91,7 +86,7 @@ export function connectQueue(
             const read = async (): Promise<Waiting[]> =>
                 applyGpuPolicy(
                     await Promise.all(
-                        listQueueEntries(await client.readPath("/v2/queue")).map((entry) => readEntry(client, entry)),
+                        (await client.readQueue()).filter(needsRoom).map((entry) => readEntry(client, entry)),
                     ),
                     gpuPolicy,
                 );

@@ -1,6 +1,7 @@
 /** Reads what is free on the site, and what waits. */
 import type { ContainerSupport } from "../../definitions/marathon";
-import { type AgentState, parseAgents, parseRoles, type RoleState } from "../../clients/mesos/state";
+import { type AgentState, readAgentList } from "../../clients/mesos/agentList";
+import { readRoles, type RoleState } from "../../clients/mesos/state";
 import { lookUp } from "../../common/lookup";
 import type { MasterReader, Queue } from "./queues";
 import type { SharingConfig } from "./settings";
@@ -46,7 +47,7 @@ export class Surveyor {
     }
 
     private async readRoles(): Promise<RoleState[]> {
-        const roles = parseRoles(await this.parts.readMaster("/roles"));
+        const roles = await readRoles({ readPath: this.parts.readMaster });
         if (roles.length === 0)
             throw new Error("the masters' ACLs do not grant view_roles to this framework's principal");
         return roles;
@@ -64,14 +65,14 @@ export class Surveyor {
     /** @returns undefined if the masters do not answer */
     public async survey(nowMs: number): Promise<Survey | undefined> {
         const { readMaster, readsRoles, queues } = this.parts;
-        const [slaves, roles] = await Promise.all([
-            this.tryRead("the agents", readMaster("/slaves"), nowMs),
+        const [list, roles] = await Promise.all([
+            this.tryRead("the agents", readAgentList({ readPath: readMaster }), nowMs),
             readsRoles ? this.tryRead("the roles", this.readRoles(), nowMs) : undefined,
         ]);
-        if (slaves === undefined) return undefined;
+        if (list === undefined) return undefined;
         // After the agents: work that starts in between must not seem to wait on a full site.
         const waiting = await Promise.all(queues.map((queue) => this.readQueue(queue, nowMs)));
-        const agents = parseAgents(slaves, () => undefined).map((agent) => ({
+        const agents = list.agents.map((agent) => ({
             ...agent,
             total: { ...agent.total, containers: this.containers.get(agent.hostname) },
         }));

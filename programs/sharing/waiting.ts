@@ -1,7 +1,8 @@
 /** Work that waits for room, from the answers of Marathon, Metronome and the site's own frameworks. */
-import { type App, type Demand, demandOfApp, demandOfJob, demandOfPod } from "../../definitions/marathon";
+import { type Demand, demandOfApp, demandOfJob, demandOfPod } from "../../definitions/marathon";
+import type { QueueEntry } from "../../clients/marathon/queue";
+import type { LiveJob } from "../../clients/metronome/answers";
 import { type GpuPolicy, withGpuPolicy } from "../../definitions/placement/rule";
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 
 /** Equal tasks that have no agent yet. */
 export interface Waiting {
@@ -30,45 +31,35 @@ export const applyGpuPolicy = (waiting: readonly Waiting[], policy: GpuPolicy | 
     waiting.map((work) => ({ ...work, demand: withGpuPolicy(work.demand, policy) }));
 
 /** Metronome writes +0000 for UTC. */
-const parseTime = (time: unknown): number | undefined =>
-    Date.parse(asString(time).replace(/\+0000$/, "Z")) || undefined;
+const parseTime = (time: string): number | undefined => Date.parse(time.replace(/\+0000$/, "Z")) || undefined;
 
-/**
- * Leaves out apps and pods that are delayed after failures: more room would not help them.
- * @param answer of `GET /v2/queue`
- */
-export const listQueueEntries = (answer: unknown): JsonObject[] =>
-    objectsIn(asObject(answer)["queue"]).filter(({ delay }) => asNumber(asObject(delay)["timeLeftSeconds"]) <= 0);
+/** More room would not help an app or pod that is delayed after failures. */
+export const needsRoom = ({ delaySec }: QueueEntry): boolean => delaySec <= 0;
 
-export function parseQueueEntry({ app, pod, count, since }: JsonObject): Waiting {
-    const definition = asObject(app ?? pod) as App;
-    return {
-        name: `${app === undefined ? "pod" : "app"} ${asString(definition["id"])}`,
-        count: asNumber(count),
-        demand: app === undefined ? demandOfPod(definition) : demandOfApp(definition),
-        sinceMs: parseTime(since),
-    };
-}
+export const toWaiting = ({ kind, definition, waiting, since }: QueueEntry): Waiting => ({
+    name: `${kind} ${definition.id}`,
+    count: waiting,
+    demand: kind === "pod" ? demandOfPod(definition) : demandOfApp(definition),
+    sinceMs: parseTime(since),
+});
 
-export const findWaitingInstances = (answer: unknown): Waiting[] => listQueueEntries(answer).map(parseQueueEntry);
+export const findWaitingInstances = (queue: readonly QueueEntry[]): Waiting[] => queue.filter(needsRoom).map(toWaiting);
 
-/**
- * Runs that have no task yet.
- * @param jobs with their active runs
- */
-export function findWaitingRuns(jobs: readonly JsonObject[], role: string): Waiting[] {
-    return jobs.map((job) => {
-        const runs = objectsIn(job["activeRuns"]).filter(({ tasks }) => objectsIn(tasks).length === 0);
-        const [first] = runs.map(({ createdAt }) => asString(createdAt)).sort();
+/** Runs that have no task yet. */
+export function findWaitingRuns(jobs: readonly LiveJob[], role: string): Waiting[] {
+    return jobs.map(({ id, definition, activeRuns }) => {
+        const runs = activeRuns.filter(({ tasks }) => tasks.length === 0);
+        const [first] = runs.map(({ createdAt }) => createdAt).sort();
         return {
-            name: `job ${asString(job["id"])}`,
+            name: `job ${id}`,
             count: runs.length,
-            demand: demandOfJob(job, role),
-            sinceMs: parseTime(first),
+            demand: demandOfJob(definition, role),
+            sinceMs: first === undefined ? undefined : parseTime(first),
         };
     });
 }
 
-/** @param status the `/status.json` of a framework's leader */
-export const findWaitingTasks = (status: unknown): Waiting[] =>
-    objectsIn(asObject(status)["waiting"]) as unknown as Waiting[];
+/** @param status the `/status.json` of the leader of one of the site's own frameworks */
+export const findWaitingTasks = ({ waiting = [] }: { readonly waiting?: readonly Waiting[] }): Waiting[] => [
+    ...waiting,
+];

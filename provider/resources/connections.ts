@@ -8,6 +8,7 @@ import { MarathonClient } from "../../clients/marathon/client";
 import { DeploymentWatch } from "../../clients/marathon/deploymentWatch";
 import { HttpMesosClient, type OperatorApi } from "../../clients/mesos/client";
 import { changeInTurn } from "../../clients/mesos/maintenance";
+import type { Agent } from "../../clients/mesos/operator";
 import { MetronomeClient } from "../../clients/metronome/client";
 import { formatCommand } from "../../common/commandText";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
@@ -15,7 +16,7 @@ import { UserError } from "../../common/errors";
 import { omitUndefined } from "../../common/json";
 import { SharedReads } from "../../common/sharedReads";
 import type { Path, Properties } from "../wire";
-import { type LiveAgent, readLiveAgents } from "./liveAgents";
+import { readLiveAgents } from "./liveAgents";
 import { type MarathonConnection, type MarathonDependencies, parseServer, type ServerInputs } from "./marathonServer";
 import { type MastersInputs, mastersOf, type OperatorDependencies } from "./mesosOperator";
 import type { MetronomeDependencies } from "./metronome";
@@ -83,7 +84,7 @@ export class Connections implements Dependencies {
     private readonly metronomePreviews = new Map<string, MetronomePreview>();
     private readonly operators = new Map<string, OperatorApi>();
     private readonly probes = new SharedReads<boolean>();
-    private readonly liveAgents = new Map<string, Promise<readonly LiveAgent[] | undefined>>();
+    private readonly liveAgents = new Map<string, Promise<readonly Agent[] | undefined>>();
 
     public constructor(
         private readonly timeouts: Timeouts = {},
@@ -200,7 +201,7 @@ export class Connections implements Dependencies {
         return this.probes.read(JSON.stringify([name, server, masters]), () => probe().catch(() => false));
     }
 
-    public readLiveAgents(inputs: MastersInputs): Promise<readonly LiveAgent[] | undefined> {
+    public readLiveAgents(inputs: MastersInputs): Promise<readonly Agent[] | undefined> {
         return getOrCreate(this.liveAgents, JSON.stringify(inputs.masters), () =>
             readLiveAgents(this.connectMasters(inputs), AGENTS_TIMEOUT_MS),
         );

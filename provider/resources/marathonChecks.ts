@@ -3,7 +3,7 @@ import { AgentClient } from "../../clients/mesos/agent";
 import { type ListedAgent, MAX_AGENTS_OF_SMALL_SITE, readAgentTasks } from "../../clients/mesos/agentTasks";
 import { findCheckFix, readCheckFailures } from "../../clients/mesos/checkFailures";
 import { HttpMesosClient } from "../../clients/mesos/client";
-import { type MesosTask, parseTaskListing, type TaskListing } from "../../clients/mesos/tasks";
+import { getTaskListing, type MesosTask, type TaskListing } from "../../clients/mesos/tasks";
 import type { MastersInputs } from "./mesosOperator";
 
 export const openMasters = ({ masters, operator, connection: route = {}, tls }: MastersInputs): HttpMesosClient =>
@@ -28,9 +28,9 @@ export async function explainChecks(
         const health = await client.getHealth(await client.findLeader());
         if (listSuspects !== undefined && (health?.activeAgents ?? 0) > MAX_AGENTS_OF_SMALL_SITE)
             return readAgentTasks(client, await listSuspects(), connectAgent);
-        return parseTaskListing(await client.callOperatorApi("GET_STATE", {}));
+        return getTaskListing(client);
     };
-    const { tasks, agents } = await readTasks().catch(() => parseTaskListing(undefined));
+    const { tasks = [], agents = [] } = (await readTasks().catch(() => undefined)) ?? {};
     const connect = ({ agentId }: MesosTask): AgentClient | undefined => {
         const agent = agents.find((one) => one.id === agentId);
         return agent && connectAgent(agent);

@@ -176,7 +176,7 @@ export class MarathonDeployer {
         // Older instances without a result probably serve: a new leader knows no results at first.
         const isUnproven = ({ isCurrent, version }: Instance): boolean =>
             isCurrent &&
-            live.status.version.startsWith(version) &&
+            (version === undefined || live.status.version.startsWith(version)) &&
             hasHealthCheck(live.definition) &&
             live.status.deployments.length > 0;
         const serving = listed.filter(

@@ -3,10 +3,9 @@ import type { Endpoint } from "../../clients/http/group";
 import type { AskBalancers } from "../../clients/marathon/serving";
 import type { MarathonClient } from "../../clients/marathon/client";
 import type { DeploymentWatch } from "../../clients/marathon/deploymentWatch";
-import type { OperatorApi } from "../../clients/mesos/client";
+import type { Agent, OperatorApi } from "../../clients/mesos/client";
 import type { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { isObject, type Json, UNKNOWN } from "../../common/json";
-import type { LiveAgent } from "./liveAgents";
 import type { MastersInputs } from "./mesosOperator";
 
 /** The facts matter only while the server does not answer. */
@@ -31,7 +30,7 @@ export interface MarathonDependencies {
     connectMarathon(server: ServerInputs | undefined): MarathonConnection;
     readonly askBalancers: AskBalancers;
     /** Agents that accept tasks now, read once for all resources; undefined when no master answers. */
-    readLiveAgents(masters: MastersInputs): Promise<readonly LiveAgent[] | undefined>;
+    readLiveAgents(masters: MastersInputs): Promise<readonly Agent[] | undefined>;
 }
 
 /**

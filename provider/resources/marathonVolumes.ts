@@ -7,7 +7,7 @@ import { listMarathonVolumes, listOrphans } from "../../clients/mesos/orphans";
 import { stackOf } from "../../clients/pulumiUrn";
 import { adviseConsent, type Effect } from "../../common/consent";
 import { UserError } from "../../common/errors";
-import { asObject, asString, formatValue, objectsIn } from "../../common/json";
+import { asObject, asString, formatValue } from "../../common/json";
 import { lookUp } from "../../common/lookup";
 import { listItemVolumes } from "../../site/change/volumes/volumeUse";
 import { allowsRemoval, allowsRemovalAnywhere, hasConsent, isEmptyApp, refuseLoss } from "../gate/consent";
@@ -84,16 +84,15 @@ export async function checkRename(
     const { volumeApps } = wanted;
     if (!isResident(definition) || !Array.isArray(volumeApps)) return [];
     if ((await client.getFacts()) === undefined) return [];
-    const { apps } = asObject(await client.readPath("/v2/apps"));
-    const former = objectsIn(apps)
+    const former = (await client.listDefinitions("app"))
         .filter(
             (app) =>
                 isResident(app) &&
-                !isConfirmed(wanted, formatValue(app["id"])) &&
-                !isEmptyApp(formatValue(app["id"]), asString(wanted["cluster"])) &&
-                !volumeApps.includes(formatValue(app["id"])),
+                !isConfirmed(wanted, app.id) &&
+                !isEmptyApp(app.id, asString(wanted["cluster"])) &&
+                !volumeApps.includes(app.id),
         )
-        .map((app) => normalize(app as App))
+        .map((app) => normalize(app))
         .find((app) => {
             const renamed = { ...keepAssignedPorts(definition, app), id: app.id };
             return findDifferences(app, renamed).length === 0;
@@ -107,7 +106,7 @@ export async function checkRename(
 
 /** Refuses a new app or pod whose volumes belong to an earlier Marathon. They would not be harmed, so a failed lookup only warns. */
 export async function checkOrphanedVolumes(
-    client: Pick<MarathonClient, "getFacts" | "readPath">,
+    client: Pick<MarathonClient, "getFacts" | "readInfo">,
     masters: OperatorApi,
     wanted: Properties,
     definition: App,
@@ -118,8 +117,8 @@ export async function checkOrphanedVolumes(
         return [];
     if ((await client.getFacts()) === undefined) return [];
     const explain = async (): Promise<string | undefined> => {
-        const { frameworkId } = asObject(await client.readPath("/v2/info"));
-        if (typeof frameworkId !== "string") return undefined;
+        const { frameworkId } = await client.readInfo();
+        if (frameworkId === undefined) return undefined;
         const volumes = await listMarathonVolumes(masters);
         if (!volumes.some(({ app }) => app === definition.id)) return undefined;
         const orphaned = (await listOrphans(masters)).map(({ id }) => id);

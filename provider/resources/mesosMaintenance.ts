@@ -1,22 +1,19 @@
 /** Maintenance windows: agents that are announced to be away for some time, so that frameworks avoid them. */
-import { type Machine, machineKey, parseMachines, windowsIn } from "../../clients/mesos/maintenance";
+import { getWindows, type Machine, machineKey, type Window } from "../../clients/mesos/maintenance";
 import { UserError } from "../../common/errors";
-import { type JsonObject, asObject, omitKeys, omitUndefined, formatValue } from "../../common/json";
+import { objectsIn, omitKeys, omitUndefined, formatValue } from "../../common/json";
 import type { Properties } from "../wire";
 import { MASTERS_PROPERTIES, mastersOf, type OperatorDependencies } from "./mesosOperator";
 import { appliedInputs, checkThat, diffProperties, type ResourceType } from "./resource";
 
-interface Window {
-    readonly machines: readonly Machine[];
-    /** In the form that the operator API takes. */
-    readonly raw: JsonObject;
-}
+const parseMachines = (value: unknown): Required<Machine>[] =>
+    objectsIn(value).map(({ hostname, ip }) => ({ hostname: formatValue(hostname), ip: formatValue(ip) }));
 
 const windowId = (machines: readonly Machine[]): string => machines.map(machineKey).sort().join(", ");
 const idOf = (properties: Properties): string => windowId(parseMachines(properties["machines"]));
 
-const formatWindow = ({ machines, start, durationSec }: Properties): JsonObject => ({
-    machine_ids: parseMachines(machines).map(({ hostname, ip }) => ({ hostname, ip })),
+const formatWindow = ({ machines, start, durationSec }: Properties): Window => ({
+    machine_ids: parseMachines(machines),
     unavailability: omitUndefined({
         start: { nanoseconds: Date.parse(formatValue(start)) * 1e6 },
         duration: typeof durationSec === "number" ? { nanoseconds: durationSec * 1e9 } : undefined,
@@ -35,25 +32,25 @@ const isTime = (value: unknown): boolean =>
     !Number.isNaN(Date.parse(value));
 
 export function mesosMaintenanceType({ connectMasters, runExclusively }: OperatorDependencies): ResourceType {
-    async function readWindows(properties: Properties): Promise<Window[]> {
-        const answer = await connectMasters(mastersOf(properties)).callOperatorApi("GET_MAINTENANCE_SCHEDULE", {});
-        return windowsIn(answer).map((raw) => ({ raw, machines: parseMachines(raw["machine_ids"]) }));
-    }
+    const readWindows = (properties: Properties): Promise<Window[]> =>
+        getWindows(connectMasters(mastersOf(properties)));
 
     /** Replaces the window `oldId`, or removes it when there is no new one. All other windows stay exactly as they are. */
-    async function replaceWindow(properties: Properties, oldId: string, window?: JsonObject): Promise<void> {
+    async function replaceWindow(properties: Properties, oldId: string, window?: Window): Promise<void> {
         const masters = mastersOf(properties);
         await runExclusively(masters, async () => {
-            const others = (await readWindows(properties)).filter(({ machines }) => windowId(machines) !== oldId);
-            const wanted = new Set(parseMachines(window?.["machine_ids"]).map(machineKey));
+            const others = (await readWindows(properties)).filter(
+                ({ machine_ids: machines }) => windowId(machines) !== oldId,
+            );
+            const wanted = new Set(window?.machine_ids.map(machineKey));
             const taken = others
-                .flatMap(({ machines }) => machines)
+                .flatMap(({ machine_ids: machines }) => machines)
                 .filter((machine) => wanted.has(machineKey(machine)));
             if (taken.length > 0)
                 throw new UserError(
                     `${taken.map(({ hostname }) => hostname).join(", ")}: already in another maintenance window, and Mesos allows one per machine; nothing was changed`,
                 );
-            const windows = [...others.map(({ raw }) => raw), ...(window === undefined ? [] : [window])];
+            const windows = [...others, ...(window === undefined ? [] : [window])];
             await connectMasters(masters).callOperatorApi("UPDATE_MAINTENANCE_SCHEDULE", {
                 update_maintenance_schedule: { schedule: { windows } },
             });
@@ -89,15 +86,17 @@ export function mesosMaintenanceType({ connectMasters, runExclusively }: Operato
         ),
         async read(id, properties) {
             const wanted = idOf(properties) || id;
-            const found = (await readWindows(properties)).find(({ machines }) => windowId(machines) === wanted);
+            const found = (await readWindows(properties)).find(
+                ({ machine_ids: machines }) => windowId(machines) === wanted,
+            );
             if (found === undefined) return undefined;
-            const { start, duration } = asObject(found.raw["unavailability"]);
-            const startMs = Number(asObject(start)["nanoseconds"] ?? 0) / 1e6;
+            const { start, duration } = found.unavailability;
+            const startMs = start.nanoseconds / 1e6;
             const inputs = omitUndefined({
                 ...omitKeys(properties, "durationSec"),
-                machines: properties["machines"] ?? found.machines.map(({ hostname, ip }) => ({ hostname, ip })),
+                machines: properties["machines"] ?? parseMachines(found.machine_ids),
                 start: formatTime(properties["start"], startMs),
-                durationSec: duration === undefined ? undefined : Number(asObject(duration)["nanoseconds"]) / 1e9,
+                durationSec: duration === undefined ? undefined : duration.nanoseconds / 1e9,
             });
             return { id, outputs: {}, inputs };
         },

@@ -1,20 +1,11 @@
 /** Settings of Mesos itself that an operator keeps in code: quotas and weights. */
 import type { Credential } from "../../clients/credential";
 import type { MasterAddress, OperatorApi } from "../../clients/mesos/client";
+import { getAgents, getQuotas, getWeights } from "../../clients/mesos/operator";
 import type { Route } from "../../clients/ssh/connection";
 import type { MesosTls } from "../../clients/tls";
 import { UserError } from "../../common/errors";
-import {
-    isObject,
-    type JsonObject,
-    asObject,
-    asString,
-    objectsIn,
-    omitKeys,
-    omitUndefined,
-    UNKNOWN,
-    formatValue,
-} from "../../common/json";
+import { isObject, type JsonObject, asObject, omitKeys, omitUndefined, UNKNOWN, formatValue } from "../../common/json";
 import { pollUntil } from "../../common/poll";
 import type { Properties } from "../wire";
 import { appliedInputs, type CheckFailure, checkThat, diffProperties, type ResourceType } from "./resource";
@@ -95,13 +86,8 @@ const checkGuarantees = (limits: unknown, guarantees: unknown): CheckFailure[] =
 
 /** Names of the agents that a new leader knows only from its registry. */
 export async function listAwaitedAgents(masters: OperatorApi): Promise<string[]> {
-    const answer = await masters.callOperatorApi("GET_AGENTS", {});
-    return objectsIn(asObject(answer["get_agents"])["recovered_agents"]).map(({ hostname }) => asString(hostname));
+    return (await getAgents(masters)).awaited.map(({ hostname }) => hostname);
 }
-
-/** `{ cpus: { value: 8 } }` → `{ cpus: 8 }` */
-const unwrapAmounts = (value: unknown): JsonObject =>
-    Object.fromEntries(Object.entries(asObject(value)).map(([name, amount]) => [name, asObject(amount)["value"] ?? 0]));
 
 const wrapAmounts = (value: unknown): JsonObject =>
     Object.fromEntries(Object.entries(asObject(value)).map(([name, amount]) => [name, { value: amount }]));
@@ -162,11 +148,8 @@ export function mesosQuotaType({ connectMasters }: OperatorDependencies): Resour
             diffProperties(normalizeQuota(before), normalizeQuota(after), MASTERS_PROPERTIES, ["role"]),
         ...appliedInputs(({ role }) => formatValue(role), applyQuota),
         async read(id, properties) {
-            const answer = await connectMasters(mastersOf(properties)).callOperatorApi("GET_QUOTA", {});
-            const status = asObject(asObject(answer["get_quota"])["status"]);
-            const quotas = [...objectsIn(status["configs"]), ...objectsIn(status["infos"])];
-            const quota = quotas.find(({ role }) => role === id);
-            const [limits, guarantees] = [unwrapAmounts(quota?.["limits"]), unwrapAmounts(quota?.["guarantees"])];
+            const quotas = await getQuotas(connectMasters(mastersOf(properties)));
+            const { limits = {}, guarantees = {} } = quotas.find(({ role }) => role === id) ?? {};
             const [hasLimits, hasGuarantees] = [limits, guarantees].map((amounts) => Object.keys(amounts).length > 0);
             if (!hasLimits && !hasGuarantees) return undefined;
             const inputs = omitUndefined({
@@ -199,10 +182,8 @@ export function mesosWeightType({ connectMasters }: OperatorDependencies): Resou
             (properties) => sendWeight(properties, properties["role"], properties["weight"]),
         ),
         async read(id, properties) {
-            const answer = await connectMasters(mastersOf(properties)).callOperatorApi("GET_WEIGHTS", {});
-            const found = objectsIn(asObject(answer["get_weights"])["weight_infos"]).find(({ role }) => role === id);
-            if (found === undefined) return undefined;
-            return { id, outputs: {}, inputs: { ...properties, role: id, weight: found["weight"] ?? 1 } };
+            const weight = (await getWeights(connectMasters(mastersOf(properties)))).get(id);
+            return weight === undefined ? undefined : { id, outputs: {}, inputs: { ...properties, role: id, weight } };
         },
         // Mesos cannot delete a weight: 1 is that of a role without one.
         delete: (id, properties) => sendWeight(properties, id, 1),

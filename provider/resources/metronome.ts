@@ -3,6 +3,7 @@ import { appendFileSync, mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 import { changedFields } from "../../definitions/compare";
 import type { Endpoint } from "../../clients/http/group";
+import type { JobRun } from "../../clients/metronome/answers";
 import type { MetronomeClient } from "../../clients/metronome/client";
 import {
     checkJob,
@@ -95,13 +96,10 @@ async function refuseMissingFeatures(dependencies: MetronomeDependencies, proper
 }
 
 /** The status of the tasks matters: a run whose host is out of reach (TASK_UNREACHABLE) may never end. */
-function describeRuns(job: JsonObject | undefined): string {
-    const runs = objectsIn(job?.["activeRuns"]).map(({ id, status, tasks }) => {
-        const states = [status, ...objectsIn(tasks).map((task) => task["status"])].map(formatValue).filter(Boolean);
-        return `${formatValue(id)}${states.length > 0 ? ` (${states.join(", ")})` : ""}`;
-    });
-    return runs.join("; ");
-}
+const describeRuns = (runs: readonly JobRun[]): string =>
+    runs
+        .map(({ id, status, tasks }) => `${id} (${[status, ...tasks.map((task) => task.status)].join(", ")})`)
+        .join("; ");
 
 /** @param dependents after an update */
 function requestRestart(client: MetronomeClient, dependents: DependentJobs | undefined, context: Context): void {
@@ -200,7 +198,7 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
                 if (await client.deleteJob(id, (dependents) => requestRestart(client, dependents, context)))
                     return true;
                 const reported = runs;
-                runs = describeRuns(await client.getJob(id));
+                runs = describeRuns(await client.listRuns(id));
                 if (runs !== reported) context.log("info", `job ${id}: waits for its runs to end: ${runs}`);
                 endWaitIfCancelled(`job ${id} is still running, and was not deleted`);
                 return false;

@@ -1,7 +1,7 @@
 /** Why something that runs keeps a declared app, pod or job from being created. */
 import type { DefinitionKind, MarathonClient } from "../../clients/marathon/client";
+import type { App } from "../../definitions/marathon";
 import { UserError } from "../../common/errors";
-import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { formatNames } from "../../common/wording";
 
 /** @param fields those that differ. Their values may be passwords */
@@ -10,7 +10,7 @@ export const describeOtherDefinition = (subject: string, fields: readonly string
     "  fix: if it is somebody else's, choose another id. Otherwise declare it as it runs, and change it in a later run: pulumi-mesos capture writes its file once you have moved yours away. Or delete it on the server";
 
 interface Running {
-    readonly apps: readonly JsonObject[];
+    readonly apps: readonly App[];
     readonly kinds: ReadonlyMap<string, DefinitionKind>;
 }
 
@@ -21,12 +21,12 @@ const LIST_TIMEOUT_MS = 30_000;
 async function readRunning(client: MarathonClient): Promise<Running> {
     const kinds = new Map<string, DefinitionKind>();
     if ((await client.getFacts()) === undefined) return { apps: [], kinds };
-    const [listing, pods] = await Promise.all(
-        ["/v2/apps", "/v2/pods"].map((path) => client.http.tryGet(path, LIST_TIMEOUT_MS)),
-    );
-    const apps = objectsIn(asObject(listing)["apps"]);
-    for (const { id } of apps) kinds.set(asString(id), "app");
-    for (const { id } of objectsIn(pods)) kinds.set(asString(id), "pod");
+    const [apps = [], pods = []] = await Promise.all([
+        client.tryListDefinitions("app", LIST_TIMEOUT_MS),
+        client.tryListDefinitions("pod", LIST_TIMEOUT_MS),
+    ]);
+    for (const { id } of apps) kinds.set(id, "app");
+    for (const { id } of pods) kinds.set(id, "pod");
     return { apps, kinds };
 }
 

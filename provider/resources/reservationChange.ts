@@ -1,5 +1,5 @@
 /** Changes what an agent holds for a role, one call of the operator API at a time. */
-import type { OperatorApi } from "../../clients/mesos/client";
+import { getAgents, type OperatorApi } from "../../clients/mesos/operator";
 import { adviseConsent } from "../../common/consent";
 import { UserError } from "../../common/errors";
 import { type JsonObject, omitUndefined } from "../../common/json";
@@ -62,8 +62,8 @@ export class ReservationChange {
     /** @returns undefined when the agent is not registered */
     public async readReservation(labels: Labels | "any" = this.wanted.labels): Promise<Reservation | undefined> {
         const { hostname, role } = this.wanted;
-        const answer = await this.api.callOperatorApi("GET_AGENTS", {});
-        return findReservation(answer, { hostname, role, labels, principal: this.principal });
+        const { agents } = await getAgents(this.api);
+        return findReservation(agents, { hostname, role, labels, principal: this.principal });
     }
 
     /** Waits for an agent that is starting. @throws {UserError} when it does not register */
@@ -81,7 +81,7 @@ export class ReservationChange {
     private async sendCall(
         type: string,
         agentId: string,
-        parts: JsonObject,
+        parts: object,
         isDone: (now: Reservation) => boolean,
     ): Promise<void> {
         const subject = `${this.wanted.hostname}, reservation for ${this.wanted.role}`;

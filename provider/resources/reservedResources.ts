@@ -1,5 +1,8 @@
 /** What an agent holds for a role, from the master's answers. */
-import { asNumber, asString, type JsonObject, asObject, objectsIn, omitKeys } from "../../common/json";
+import { roundAmount } from "../../definitions/mesos/amounts";
+import { listPorts, mapLabels, type Resource, sumScalars, withoutOlderFields } from "../../clients/mesos/messages";
+import type { Agent } from "../../clients/mesos/operator";
+import type { JsonObject } from "../../common/json";
 import { mergeRanges, type NumberRange, subtractRanges } from "../../common/ranges";
 
 /** What can be reserved, by Mesos' names. */
@@ -13,9 +16,6 @@ export interface Amounts {
 }
 
 export type Labels = Readonly<Record<string, string>>;
-
-/** Mesos keeps three decimals. */
-const roundAmount = (amount: number): number => Math.round(amount * 1000) / 1000;
 
 const positiveScalars = (amountOf: (name: (typeof SCALARS)[number]) => number): Scalars =>
     Object.fromEntries(
@@ -56,7 +56,7 @@ export interface ReservedVolume extends Volume {
     /** Created by the operator, not by a framework. */
     readonly isOurs: boolean;
     /** In the form that the operator API takes. */
-    readonly raw: JsonObject;
+    readonly raw: Resource;
 }
 
 export interface Reservation {
@@ -78,75 +78,49 @@ export interface ReservationKey {
     readonly labels: Labels | "any";
 }
 
-const amountOf = ({ scalar }: JsonObject): number => asNumber(asObject(scalar)["value"]);
-
-const labelsOf = (resource: JsonObject): Labels =>
-    Object.fromEntries(
-        objectsIn(asObject(objectsIn(resource["reservations"])[0]?.["labels"])["labels"]).map(({ key, value }) => [
-            asString(key),
-            asString(value),
-        ]),
-    );
+const labelsOf = ({ reservations }: Resource): Labels => mapLabels(reservations?.[0]?.labels);
 
 const formatLabels = (labels: Labels): string => JSON.stringify(Object.entries(labels).sort());
 
 /**
  * Frameworks reserve with labels or a principal of their own. Disks with a source are separate devices, not part of the agent's disk.
  */
-function isReserved(resource: JsonObject, { role, principal = "" }: ReservationKey): boolean {
-    const [first] = objectsIn(resource["reservations"]);
+function isReserved({ reservations: [first] = [], disk }: Resource, { role, principal }: ReservationKey): boolean {
     return (
-        first?.["type"] === "DYNAMIC" &&
-        first["role"] === role &&
-        asString(first["principal"]) === principal &&
-        asObject(resource["disk"])["source"] === undefined
+        first?.type === "DYNAMIC" && first.role === role && first.principal === principal && disk?.source === undefined
     );
 }
 
-const portsOf = ({ name, ranges }: JsonObject): NumberRange[] =>
-    name === "ports"
-        ? objectsIn(asObject(ranges)["range"]).map(({ begin, end }) => [asNumber(begin), asNumber(end)] as const)
-        : [];
-
-function volumeOf(resource: JsonObject, { principal = "" }: ReservationKey): [string, ReservedVolume][] {
-    const { persistence, volume } = asObject(resource["disk"]);
-    const id = asString(asObject(persistence)["id"]);
-    if (id === "") return [];
+function volumeOf(resource: Resource, { principal }: ReservationKey): [string, ReservedVolume][] {
+    const { persistence, volume } = resource.disk ?? {};
+    if (persistence === undefined) return [];
     const reserved = {
-        sizeMiB: amountOf(resource),
-        containerPath: asString(asObject(volume)["container_path"]),
-        isOurs: asString(asObject(persistence)["principal"]) === principal,
-        // These older fields repeat the reservation, and a call may have only one of the two forms.
-        raw: omitKeys(resource, "role", "reservation"),
+        sizeMiB: sumScalars([resource], "disk"),
+        containerPath: volume?.container_path ?? "",
+        isOurs: persistence.principal === principal,
+        raw: withoutOlderFields(resource),
     };
-    return [[id, reserved]];
+    return [[persistence.id, reserved]];
 }
 
-/**
- * @param answer GET_AGENTS
- * @returns undefined when no such agent is registered
- */
-export function findReservation(answer: JsonObject, key: ReservationKey): Reservation | undefined {
-    const agents = objectsIn(asObject(answer["get_agents"])["agents"]).filter(
-        ({ agent_info: info }) => asObject(info)["hostname"] === key.hostname,
-    );
+/** @returns undefined when no such agent is registered */
+export function findReservation(registered: readonly Agent[], key: ReservationKey): Reservation | undefined {
+    const agents = registered.filter(({ hostname }) => hostname === key.hostname);
     // A drained agent is registered, but not active.
     const agent =
-        agents.find(({ active }) => active === true) ??
-        agents.find(({ deactivated, drain_info: drain }) => deactivated === true || drain !== undefined);
+        agents.find(({ active }) => active) ??
+        agents.find(({ deactivated, drain }) => deactivated || drain !== undefined);
     if (agent === undefined) return undefined;
-    const reserved = objectsIn(agent["total_resources"]).filter((resource) => isReserved(resource, key));
+    const reserved = (agent.resources ?? []).filter((resource) => isReserved(resource, key));
     const present = reserved.map(labelsOf);
     const anyLabels = present.find((labels) => Object.keys(labels).length === 0) ?? present[0] ?? {};
     const labels = key.labels === "any" ? anyLabels : key.labels;
     const resources = reserved.filter((resource) => formatLabels(labelsOf(resource)) === formatLabels(labels));
     return {
-        agentId: asString(asObject(asObject(agent["agent_info"])["id"])["value"]),
+        agentId: agent.id,
         total: {
-            scalars: positiveScalars((wanted) =>
-                resources.filter(({ name }) => name === wanted).reduce((sum, resource) => sum + amountOf(resource), 0),
-            ),
-            ports: mergeRanges(resources.flatMap(portsOf)),
+            scalars: positiveScalars((name) => sumScalars(resources, name)),
+            ports: mergeRanges(listPorts(resources)),
         },
         labels,
         volumes: Object.fromEntries(resources.flatMap((resource) => volumeOf(resource, key))),

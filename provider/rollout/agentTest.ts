@@ -1,4 +1,5 @@
 /** An agent is healthy when it can run a task: one that has registered may still lose every executor that it starts. */
+import { readAgent } from "../../clients/mesos/agentList";
 import type { Agent, HttpMesosClient } from "../../clients/mesos/client";
 import { imageFaults } from "../../clients/mesos/imageFaults";
 import { MastersList } from "../../clients/scheduler/masters";
@@ -8,7 +9,6 @@ import type { Ssh } from "../../clients/ssh/ssh";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { firstLine, HostError, HostUnreachableError } from "../../common/errors";
 import { quoteForShell } from "../../common/formats/shell";
-import { asObject, objectsIn } from "../../common/json";
 import { maskPasswords } from "../../common/masking";
 import { readFlags } from "../../site/change/plannedFlags";
 import { dockerAccess } from "../../site/plan/dockerAccess";
@@ -44,11 +44,9 @@ ${docker} import -c 'ENV PATH=/bin' -c 'ENTRYPOINT ["/bin/sh"]' "$archive" ${IMA
 
 /** Saves the wait for an offer on each agent of a busy pool. */
 async function isFull(masters: Masters, agentId: string): Promise<boolean> {
-    const [agent] = objectsIn(
-        asObject(await masters.readPath(`/slaves?slave_id=${encodeURIComponent(agentId)}`))["slaves"],
-    );
-    const [all, used] = [asObject(agent?.["resources"]), asObject(agent?.["used_resources"])];
-    return Object.entries(LEAST_RESOURCES).some(([name, least]) => Number(all[name]) - Number(used[name]) < least);
+    const { total, used } = (await readAgent(masters, agentId))?.load ?? {};
+    if (total === undefined || used === undefined) return false;
+    return total.cpus - used.cpus < LEAST_RESOURCES.cpus || total.memMiB - used.memMiB < LEAST_RESOURCES.mem;
 }
 
 function suggestFix(message: string): string {

@@ -42,7 +42,7 @@ export function checkAuthenticationStep(old: MasterService, before: Files, after
 export function checkAnonymousFrameworks(frameworks: readonly Framework[], after: Files): Issue[] {
     const principals = frameworkPrincipals(after[masterPaths.acls]?.content ?? "");
     return frameworks
-        .filter(({ principal }) => !principals.includes(principal))
+        .filter(({ principal }) => principal === undefined || !principals.includes(principal))
         .map(({ id, name }) =>
             makeIssue(
                 "AUTHENTICATION_STEP",

@@ -36,8 +36,10 @@ export function checkPrincipalsChange(
 ): Issue[] {
     const managed = listManagedFrameworks(before);
     return frameworks
-        .filter(({ name, principal, tasks }) => tasks > 0 && removed.includes(principal) && !managed.includes(name))
-        .map(({ id, name, principal, tasks }) =>
+        .filter(
+            ({ name, principal = "", tasks }) => tasks > 0 && removed.includes(principal) && !managed.includes(name),
+        )
+        .map(({ id, name, principal = "", tasks }) =>
             makeIssue(
                 "PRINCIPAL_IN_USE",
                 formatPath(["frameworks", principal]),

@@ -79,7 +79,8 @@ export function testMaster(start: () => Promise<Subject>): void {
     let subject: Subject;
     let id: string;
     const readAgent = async () => (await subject.client.listAgents())[0];
-    const read = async (type: string) => (await subject.client.callOperatorApi(type, {}))[type.toLowerCase()];
+    const read = async (type: string) =>
+        ((await subject.client.callOperatorApi(type, {})) as Record<string, unknown>)[type.toLowerCase()];
     const send = (type: string, fields: object = {}): Promise<number> =>
         subject.client.callOperatorApi(type, { [type.toLowerCase()]: { agent_id: { value: id }, ...fields } }).then(
             () => 200,

@@ -1,7 +1,9 @@
 /** The reasons that `why` finds in the recorded answers of real servers. */
-import { asObject, asString, type JsonObject } from "../../common/json";
+import { parseApp, parsePod } from "../../clients/marathon/answers";
+import { findQueueEntry, parseQueue } from "../../clients/marathon/queue";
+import { parseJob } from "../../clients/metronome/answers";
+import { asObject, type JsonObject } from "../../common/json";
 import type { Answer } from "../../operations/diagnose/answer";
-import { findQueueEntry } from "../../operations/diagnose/launchQueue";
 import { readApp } from "../../operations/diagnose/reasons/app";
 import { explainJob } from "../../operations/diagnose/reasons/job";
 import { readPod } from "../../operations/diagnose/reasons/pod";
@@ -16,8 +18,8 @@ function answerTo(server: string, name: string): JsonObject {
 const now = Date.parse("2026-11-25T03:00:00Z");
 
 function explainApp(server: string, app: string, queue?: string): Answer {
-    const found = asObject(answerTo(server, app)["app"]);
-    const waiting = queue === undefined ? undefined : findQueueEntry(answerTo(server, queue), asString(found["id"]));
+    const found = parseApp(answerTo(server, app)["app"]);
+    const waiting = queue === undefined ? undefined : findQueueEntry(parseQueue(answerTo(server, queue)), found.id);
     return explainWorkload(readApp(found, { deployments: [], queue: waiting, differences: [] }), undefined, now);
 }
 
@@ -57,14 +59,14 @@ describe("recorded answers", () => {
         const status = answerTo("marathon-1.11-real-mesos", "024-pod-status");
         const reference = "/v2/pods/pod::versions/2026-11-25T02:59:05.769242356Z";
         const context = { deployments: [], queue: undefined, differences: [] };
-        const answer = explainWorkload(readPod(status, new Set([reference]), context), undefined, now);
+        const answer = explainWorkload(readPod(parsePod(status), new Set([reference]), context), undefined, now);
         expect(summaryOf(answer)).toEqual(["/pod runs 1 of 1 instance, as declared."]);
     });
 
     test("runs of Metronome 0.6 that succeeded and failed", () => {
         const explain = (name: string): Answer =>
             explainJob(
-                { job: answerTo("metronome-0.6", name), role: "*", ends: new Map(), differences: [] },
+                { job: parseJob(answerTo("metronome-0.6", name)), role: "*", ends: new Map(), differences: [] },
                 undefined,
                 now,
             );

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { formatHostCommand } from "../../cli/exec/hostCommand";
 import { AgentClient } from "../../clients/mesos/agent";
 import { requestMesos } from "../../clients/mesos/request";
-import type { MesosTask } from "../../clients/mesos/tasks";
+import { type MesosTask, readFrameworkTasks } from "../../clients/mesos/tasks";
 import { asObject, objectsIn } from "../../common/json";
 import { findCause } from "../../operations/diagnose/reasons/taskEnd";
 import { countRestarts } from "../../operations/observe/status/restarts";
@@ -238,7 +238,9 @@ for file in cgroup limits; do [ "$(cat $p/$file)" = "$(cat /proc/self/$file)" ] 
         );
         await start(`duo.${INSTANCE}.main.2`, { pod: "duo" });
         expect(await readOutput(first)).toContain("the-cause\n");
-        expect(countRestarts(await readFramework(), Date.now()).get("/duo")?.count).toBe(1);
+        expect(
+            countRestarts(await readFrameworkTasks(runner.masters, first.frameworkId), Date.now()).get("/duo")?.count,
+        ).toBe(1);
     });
 
     test.each([

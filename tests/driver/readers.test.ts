@@ -1,7 +1,7 @@
 /** What a team's reader can do with the generated ACLs, on the real Mesos. */
 import { AgentClient } from "../../clients/mesos/agent";
 import { HttpMesosClient } from "../../clients/mesos/client";
-import { parseTaskListing } from "../../clients/mesos/tasks";
+import { getTaskListing } from "../../clients/mesos/tasks";
 import { MastersList } from "../../clients/scheduler";
 import { runTestTask, type TestTask } from "../../clients/scheduler/testTask";
 import { planSite } from "../../site";
@@ -41,7 +41,7 @@ test("a reader finds tasks, reads the output of its users only, and changes noth
         kind: "passed",
     });
 
-    const [listed] = parseTaskListing(await mesos.callOperatorApi("GET_STATE", {})).tasks;
+    const [listed] = (await getTaskListing(mesos)).tasks;
     if (listed === undefined) throw new Error("the master lists no task to the reader");
     const connect = (reader: string) =>
         new AgentClient({ host: "w1", address: "127.0.0.1", port: agent.port }, loginOf(reader), { route: {} });

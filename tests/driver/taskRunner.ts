@@ -1,7 +1,7 @@
 /** A framework that starts what a test asks for, and an image for its tasks. */
 import { execFileSync } from "node:child_process";
 import { HttpMesosClient } from "../../clients/mesos/client";
-import { type MesosTask, parseTaskListing } from "../../clients/mesos/tasks";
+import { type MesosTask, getTaskListing } from "../../clients/mesos/tasks";
 import {
     type Credential,
     MastersList,
@@ -77,10 +77,8 @@ export class TaskRunner {
     public awaitState(id: string, state: string): Promise<MesosTask> {
         let task: MesosTask | undefined;
         const probe = async (): Promise<MesosTask | undefined> => {
-            task = parseTaskListing(await this.masters.callOperatorApi("GET_STATE", {})).tasks.find(
-                (one) => one.id === id,
-            );
-            return task?.state === state && (!task.hasEnded || task.message !== "") ? task : undefined;
+            task = (await getTaskListing(this.masters)).tasks.find((one) => one.id === id);
+            return task?.state === state && (!task.hasEnded || Boolean(task.message)) ? task : undefined;
         };
         return eventually(`${id} is in ${state}`, probe, {}, () => JSON.stringify(task));
     }

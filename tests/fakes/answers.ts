@@ -1,7 +1,15 @@
 /** A server with fixed answers, for answers in the form in which real servers were recorded. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { text as readText } from "node:stream/consumers";
+import { isObject, objectsIn } from "../../common/json";
+import { completeAnswer } from "./completeAnswers";
 import { HttpFake } from "./httpFake";
+
+/** As the master does with a `slave_id` in the query of `/slaves`. */
+function selectAgent(answer: unknown, id: string | null): unknown {
+    if (id === null || !isObject(answer)) return answer;
+    return { ...answer, slaves: objectsIn(answer["slaves"]).filter((agent) => agent["id"] === id) };
+}
 
 export class AnsweringServer extends HttpFake {
     /** Paths with their queries, in order; calls of the operator API as their types. */
@@ -17,7 +25,11 @@ export class AnsweringServer extends HttpFake {
         const path = request.url ?? "/";
         const call = path === "/api/v1" ? (JSON.parse(text) as { type: string }).type : path;
         this.requests.push(call);
-        const answer = this.answers[call.split("?")[0] ?? call];
+        const [name = call, query] = call.split("?");
+        const answer = completeAnswer(
+            name,
+            selectAgent(this.answers[name], new URLSearchParams(query).get("slave_id")),
+        );
         response
             .writeHead(answer === undefined ? 404 : 200, { "Content-Type": "application/json" })
             .end(JSON.stringify(answer ?? { message: "not found" }));

@@ -2,7 +2,8 @@
  * Marathon's record of an instance (`state/Instance.scala` of Marathon 1.11; Metronome's Marathon 1.7 reads the same). Marathon kills a
  * task and destroys a volume that no record names, and its API cannot add one.
  */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
+import * as z from "zod";
+import { listOf, optionalText, parseAnswer } from "../../answer";
 import type { AgentDescription, TaskDescription } from "../../mesos/inventory";
 import { parseVolumeId } from "./ids";
 import { decodeMessage, encodeMessage } from "./messages";
@@ -13,7 +14,8 @@ export interface InstanceRecord {
     readonly version: string;
     /** A stopped instance keeps its volumes. */
     readonly goal: "Running" | "Stopped";
-    readonly role: string;
+    /** Marathon before 1.9 records none. */
+    readonly role: string | undefined;
     readonly agent: AgentDescription;
     /** One for each container; the last ones if it does not run. */
     readonly tasks: readonly TaskDescription[];
@@ -104,47 +106,72 @@ export function formatInstance(instance: InstanceRecord): object {
     };
 }
 
-const fromBase64 = (value: unknown): Buffer => Buffer.from(asString(value), "base64");
-const listOf = (value: unknown): unknown[] => (Array.isArray(value) ? value : []);
+const base64Schema = z.string().transform((text) => Buffer.from(text, "base64"));
 
-function parseAgent({ agentId, host, region, zone, attributes }: JsonObject): AgentDescription {
-    const decoded = listOf(attributes).map((text) => decodeMessage("Attribute", fromBase64(text)));
-    return {
-        id: asString(agentId),
-        hostname: asString(host),
-        region: asString(region) || undefined,
-        zone: asString(zone) || undefined,
-        attributes: Object.fromEntries(decoded.map(({ name, scalar, text }) => [name, (scalar ?? text)?.value ?? ""])),
-    };
-}
+const taskSchema = z
+    .object({
+        taskId: z.string(),
+        status: z.object({
+            condition: z.string(),
+            stagedAt: z.string(),
+            mesosStatus: base64Schema.nullish(),
+            networkInfo: z.object({
+                hostPorts: listOf(z.number()),
+                ipAddresses: listOf(z.object({ ipAddress: z.string() })),
+            }),
+        }),
+    })
+    .transform(({ taskId, status: { condition, stagedAt, mesosStatus, networkInfo } }): TaskDescription => ({
+        id: taskId,
+        state: stateOf(condition),
+        healthy: mesosStatus ? decodeMessage("TaskStatus", mesosStatus).healthy : undefined,
+        since: stagedAt,
+        ports: networkInfo.hostPorts,
+        addresses: networkInfo.ipAddresses.map(({ ipAddress }) => ipAddress),
+    }));
 
-function parseTask({ taskId, status }: JsonObject): TaskDescription {
-    const { condition, stagedAt, mesosStatus, networkInfo } = asObject(status);
-    const { hostPorts, ipAddresses } = asObject(networkInfo);
-    return {
-        id: asString(taskId),
-        state: stateOf(asString(condition)),
-        healthy: decodeMessage("TaskStatus", fromBase64(mesosStatus)).healthy,
-        since: asString(stagedAt),
-        ports: listOf(hostPorts).map(asNumber),
-        addresses: objectsIn(ipAddresses).map(({ ipAddress }) => asString(ipAddress)),
-    };
-}
+const instanceSchema = z.object({
+    instanceId: z.object({ idString: z.string() }),
+    runSpecVersion: z.string(),
+    state: z.object({ goal: z.string().optional() }),
+    role: optionalText,
+    agentInfo: z
+        .object({
+            agentId: optionalText,
+            host: z.string(),
+            region: optionalText,
+            zone: optionalText,
+            attributes: listOf(base64Schema.transform((data) => decodeMessage("Attribute", data))),
+        })
+        .nullish(),
+    tasksMap: z.record(z.string(), taskSchema).default({}),
+    reservation: z.object({ id: optionalText, volumeIds: listOf(z.object({ persistenceId: z.string() })) }).nullish(),
+});
 
 /** @returns undefined for an instance that has not been placed on an agent yet */
-export function parseInstance(stored: JsonObject): InstanceRecord | undefined {
-    const agent = parseAgent(asObject(stored["agentInfo"]));
-    if (agent.id === "") return undefined;
-    const id = asString(asObject(stored["instanceId"])["idString"]);
-    const reservation = asObject(stored["reservation"]);
-    const volumeIds = objectsIn(reservation["volumeIds"]).map(({ persistenceId }) => asString(persistenceId));
+export function parseInstance(record: unknown): InstanceRecord | undefined {
+    const {
+        agentInfo: agent,
+        reservation,
+        ...stored
+    } = parseAnswer(instanceSchema, record, "Marathon's record of an instance");
+    if (agent?.agentId === undefined) return undefined;
+    const id = stored.instanceId.idString;
+    const attributes = agent.attributes.map(({ name, scalar, text }) => [name, (scalar ?? text)?.value ?? ""] as const);
+    const volumeIds = reservation?.volumeIds.map(({ persistenceId }) => persistenceId) ?? [];
     return {
         id,
-        version: asString(stored["runSpecVersion"]),
-        goal: asObject(stored["state"])["goal"] === "Running" ? "Running" : "Stopped",
-        role: asString(stored["role"]),
-        agent,
-        tasks: objectsIn(Object.values(asObject(stored["tasksMap"]))).map(parseTask),
-        reservation: volumeIds.length === 0 ? undefined : { id: asString(reservation["id"]) || id, volumeIds },
+        version: stored.runSpecVersion,
+        goal: stored.state.goal === "Running" ? "Running" : "Stopped",
+        role: stored.role,
+        agent: {
+            id: agent.agentId,
+            hostname: agent.host,
+            region: agent.region,
+            zone: agent.zone,
+            attributes: Object.fromEntries(attributes),
+        },
+        tasks: Object.values(stored.tasksMap),
+        reservation: volumeIds.length === 0 ? undefined : { id: reservation?.id ?? id, volumeIds },
     };
 }

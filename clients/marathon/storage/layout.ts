@@ -1,6 +1,5 @@
 /** Where Marathon keeps its state in ZooKeeper (`ZkStoreSerialization.scala` and `ZkPersistenceStore.scala` of Marathon 1.11). */
 import { groupBy } from "../../../common/groupBy";
-import { asObject } from "../../../common/json";
 import { nodesBelow, type NodeTree, type TreeNode } from "../../zookeeper/tree";
 import type { DefinitionKind } from "../client";
 import { fromSafePath, toSafePath } from "./ids";
@@ -39,7 +38,7 @@ export function readFrameworkId(tree: NodeTree, root: string): string | undefine
 export const readInstances = (tree: NodeTree, root: string): InstanceRecord[] =>
     listRecords(tree, root, "instance")
         .filter(({ data }) => data.length > 0)
-        .flatMap(({ data }) => parseInstance(asObject(JSON.parse(data.toString()))) ?? []);
+        .flatMap(({ data }) => parseInstance(JSON.parse(data.toString())) ?? []);
 
 export interface StoredDefinition {
     readonly kind: DefinitionKind;

@@ -1,8 +1,13 @@
 /** Reads an app from Marathon's answers. */
-import { type App, demandOfApp } from "../../../definitions/marathon";
+import {
+    isCurrentVersion,
+    type LiveApp,
+    type MarathonDeployment,
+    type MarathonTask,
+} from "../../../clients/marathon/answers";
+import { demandOfApp } from "../../../definitions/marathon";
+import type { QueueEntry } from "../../../clients/marathon/queue";
 import { healthResultsOf } from "../../../clients/marathon/taskHealth";
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
-import type { QueueEntry } from "../launchQueue";
 import type { Instance } from "./instances";
 import type { TaskEnd } from "./taskEnd";
 import type { DeploymentState, AppOrPod } from "./appOrPod";
@@ -10,8 +15,7 @@ import { isResident } from "../../../definitions/marathon/defaults";
 
 /** What is known besides the app's or pod's own answer. */
 export interface WorkloadContext {
-    /** `GET /v2/deployments` */
-    readonly deployments: unknown;
+    readonly deployments: readonly MarathonDeployment[];
     readonly queue: QueueEntry | undefined;
     readonly differences: readonly string[];
     /** Marathon's id in Mesos. @default - unknown */
@@ -25,97 +29,73 @@ const instanceStates: Readonly<Record<string, Instance["state"]>> = {
     TASK_UNREACHABLE: "unreachable",
 };
 
-export const stateOfTask = (state: unknown): Instance["state"] => instanceStates[asString(state)] ?? "ended";
+export const stateOfTask = (state: string): Instance["state"] => instanceStates[state] ?? "ended";
 
 /** The deployments that change an app or pod. */
-export function findDeployments(deployments: unknown, id: string): DeploymentState[] {
-    const isAffected = ({ affectedApps, affectedPods }: JsonObject): boolean =>
-        [affectedApps, affectedPods].some((ids) => Array.isArray(ids) && ids.includes(id));
-    return objectsIn(deployments)
-        .filter(isAffected)
+export const findDeployments = (deployments: readonly MarathonDeployment[], id: string): DeploymentState[] =>
+    deployments
+        .filter(({ affectedApps, affectedPods }) => affectedApps.includes(id) || affectedPods.includes(id))
         .map((deployment) => ({
-            id: asString(deployment["id"]),
-            step: asNumber(deployment["currentStep"]),
-            steps: asNumber(deployment["totalSteps"]),
-            current: objectsIn(deployment["currentActions"]).map(({ app, pod }) => asString(app ?? pod)),
+            id: deployment.id,
+            step: deployment.currentStep,
+            steps: deployment.totalSteps,
+            current: deployment.currentActions.flatMap(({ app, pod }) => app ?? pod ?? []),
         }));
-}
 
-function findHealth(results: readonly JsonObject[], hasChecks: boolean): Instance["health"] {
+function findHealth(results: MarathonTask["healthCheckResults"], hasChecks: boolean): Instance["health"] {
     if (!hasChecks) return "unchecked";
-    if (results.some(({ alive }) => alive === false)) return "unhealthy";
-    return results.length > 0 && results.every(({ alive }) => alive === true) ? "healthy" : "unknown";
+    if (results.some(({ alive }) => !alive)) return "unhealthy";
+    return results.length > 0 ? "healthy" : "unknown";
 }
 
-function explainReadiness(app: JsonObject, taskId: unknown): string | undefined {
-    const result = objectsIn(app["readinessCheckResults"]).find(
-        (one) => one["taskId"] === taskId && one["ready"] === false,
-    );
-    if (result === undefined) return undefined;
-    const { status } = asObject(result["lastResponse"]);
-    return `${asString(result["name"])}: ${typeof status === "number" ? `HTTP ${status}` : "no answer"}`;
+function explainReadiness({ readinessCheckResults }: LiveApp, taskId: string): string | undefined {
+    const result = readinessCheckResults.find((one) => one.taskId === taskId && !one.ready);
+    const status = result?.lastResponse?.status;
+    return result && `${result.name ?? "the check"}: ${status === undefined ? "no answer" : `HTTP ${status}`}`;
 }
 
-function parseTask(task: JsonObject, app: JsonObject): Instance {
+function toInstance(task: MarathonTask, app: LiveApp): Instance {
     const results = healthResultsOf(task);
-    const failed = results.find(({ alive }) => alive === false);
-    const changedAt = asString(asObject(app["versionInfo"])["lastConfigChangeAt"]);
     return {
-        state: stateOfTask(task["state"]),
-        host: asString(task["host"]),
-        volumeAgentId: isResident(app) ? asString(task["slaveId"]) : undefined,
-        // Tasks that have not been launched yet have no version.
-        isNewest: asString(task["version"] ?? changedAt) >= changedAt,
-        health: findHealth(results, objectsIn(app["healthChecks"]).length > 0),
-        healthCause: asString(failed?.["lastFailureCause"]) || undefined,
-        notReady: explainReadiness(app, task["id"]),
-        since: asString(task["startedAt"]) || asString(task["stagedAt"]),
+        state: stateOfTask(task.state),
+        host: task.host ?? "",
+        agentId: task.slaveId,
+        volumeAgentId: isResident(app.definition) ? task.slaveId : undefined,
+        isNewest: isCurrentVersion(app, task.version),
+        health: findHealth(results, app.healthChecks.length > 0),
+        healthCause: results.find(({ alive }) => !alive)?.lastFailureCause,
+        notReady: explainReadiness(app, task.id),
+        since: task.startedAt ?? task.stagedAt,
     };
 }
 
-function parseLastFailure(app: JsonObject): TaskEnd | undefined {
-    const { state, message, host, timestamp, version, taskId } = asObject(app["lastTaskFailure"]);
-    const changedAt = asString(asObject(app["versionInfo"])["lastConfigChangeAt"]);
-    // A failure of an older version says nothing about this one.
-    if (state === undefined || asString(version) < changedAt) return undefined;
-    return {
-        state: asString(state),
-        message: asString(message),
-        host: asString(host),
-        time: asString(timestamp),
-        taskId: asString(taskId) || undefined,
-    };
+/** A failure of an older version says nothing about this one. */
+function findLastEnd(app: LiveApp): TaskEnd | undefined {
+    const { lastTaskFailure: failure } = app;
+    return failure && isCurrentVersion(app, failure.version) ? { ...failure, time: failure.timestamp } : undefined;
 }
 
 /**
  * Marathon 1.11 counts instances with checks of its own as unhealthy when it updates them. If it may not start additional ones, it
  * then stops none of the old ones either.
  */
-function cannotUpdate(app: JsonObject): boolean {
-    const { minimumHealthCapacity, maximumOverCapacity } = asObject(app["upgradeStrategy"]);
-    const isOwnCheck = ({ protocol }: JsonObject): boolean => !asString(protocol).startsWith("MESOS_");
+function cannotUpdate({ upgradeStrategy, healthChecks, readinessChecks, instances, definition }: LiveApp): boolean {
+    if (upgradeStrategy === undefined) return false;
+    const { minimumHealthCapacity: minimum, maximumOverCapacity: over } = upgradeStrategy;
     const hasChecks =
-        objectsIn(app["healthChecks"]).some(isOwnCheck) ||
-        objectsIn(app["readinessChecks"]).length > 0 ||
-        "check" in app;
-    const additional = Math.floor(asNumber(app["instances"]) * asNumber(maximumOverCapacity));
-    return hasChecks && additional === 0 && asNumber(minimumHealthCapacity) > 0 && asNumber(minimumHealthCapacity) < 1;
+        healthChecks.some(({ protocol }) => !protocol.startsWith("MESOS_")) ||
+        readinessChecks.length > 0 ||
+        "check" in definition;
+    return hasChecks && Math.floor(instances * over) === 0 && minimum > 0 && minimum < 1;
 }
 
-/** @param app as `GET /v2/apps/ID?embed=app.readiness` returns it */
-export function readApp(app: JsonObject, context: WorkloadContext): AppOrPod {
-    const { deployments, queue, differences, frameworkId } = context;
-    const id = asString(app["id"]);
-    return {
-        kind: "app",
-        id,
-        demand: demandOfApp(app as App),
-        instances: objectsIn(app["tasks"]).map((task) => parseTask(task, app)),
-        deployments: findDeployments(deployments, id),
-        lastEnd: parseLastFailure(app),
-        queue,
-        differences,
-        frameworkId,
-        cannotUpdate: cannotUpdate(app),
-    };
-}
+export const readApp = (app: LiveApp, context: WorkloadContext): AppOrPod => ({
+    ...context,
+    kind: "app",
+    id: app.id,
+    demand: demandOfApp(app.definition),
+    instances: (app.tasks ?? []).map((task) => toInstance(task, app)),
+    deployments: findDeployments(context.deployments, app.id),
+    lastEnd: findLastEnd(app),
+    cannotUpdate: cannotUpdate(app),
+});

@@ -1,9 +1,9 @@
 /** Explains why an app or pod of Marathon does not run as declared. */
 import type { Demand } from "../../../definitions/marathon";
+import type { QueueEntry } from "../../../clients/marathon/queue";
 import type { MesosState } from "../../../clients/mesos/state";
 import { formatCount, formatDuration } from "../../../common/wording";
 import { type Answer, makeAnswer, type Reason } from "../answer";
-import type { QueueEntry } from "../launchQueue";
 import {
     explainInstances,
     explainLostVolumes,

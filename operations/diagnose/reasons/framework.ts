@@ -38,7 +38,7 @@ function explainRegistration(
     if (own !== undefined) return [];
     const [inactive] = registered;
     if (inactive !== undefined) {
-        const since = inactive.disconnectedMs === 0 ? "" : ` since ${formatMoment(inactive.disconnectedMs)}`;
+        const since = inactive.disconnectedMs === undefined ? "" : ` since ${formatMoment(inactive.disconnectedMs)}`;
         return [
             {
                 code: "disconnected",

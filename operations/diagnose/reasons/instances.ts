@@ -7,6 +7,8 @@ import type { Reason } from "../answer";
 export interface Instance {
     readonly state: "starting" | "running" | "unreachable" | "ended";
     readonly host: string;
+    /** @default - unknown */
+    readonly agentId?: string;
     /** The agent that has its persistent volumes. @default - it has none */
     readonly volumeAgentId?: string;
     /** Mount points above its persistent volumes on which nothing is mounted. @default - unknown */
@@ -20,7 +22,7 @@ export interface Instance {
     /** Why the readiness check does not pass. @default - it passes, or there is none */
     readonly notReady?: string;
     /** When the state began, as the server writes it. */
-    readonly since: string;
+    readonly since: string | undefined;
 }
 
 export const isReady = ({ state, health, notReady }: Instance): boolean =>

@@ -1,7 +1,7 @@
 /** Explains why a job of Metronome does not run, or why its last run failed. */
 import { demandOfJob } from "../../../definitions/marathon";
 import type { MesosState } from "../../../clients/mesos/state";
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
+import type { FinishedRun, JobRun, LiveJob } from "../../../clients/metronome/answers";
 import { formatCount } from "../../../common/wording";
 import { formatMoment } from "../../observe/amounts";
 import type { LostRuns } from "../../observe/work/losses";
@@ -13,7 +13,7 @@ import { explainEnd, type TaskEnd } from "./taskEnd";
 
 export interface JobFacts {
     /** With its schedules, active runs and history. */
-    readonly job: JsonObject;
+    readonly job: LiveJob;
     /** Metronome's own role. */
     readonly role: string;
     /** How tasks ended, by their ids. Masters forget them after some time, Metronome does not know them. */
@@ -24,35 +24,31 @@ export interface JobFacts {
     readonly differences: readonly string[];
 }
 
-/** Metronome's times all have the same form, so they compare as text. */
-const latest = (runs: readonly JsonObject[]): JsonObject | undefined =>
-    [...runs].sort((a, b) => asString(b["finishedAt"]).localeCompare(asString(a["finishedAt"])))[0];
-
 /** The last run, if it failed. */
-function findFailedRun(job: JsonObject): JsonObject | undefined {
-    const history = asObject(job["history"]);
-    const failed = latest(objectsIn(history["failedFinishedRuns"]));
-    return asString(failed?.["finishedAt"]) > asString(history["lastSuccessAt"]) ? failed : undefined;
-}
-
-const taskIdsOf = ({ tasks }: JsonObject = {}): string[] => (Array.isArray(tasks) ? tasks.map(String) : []);
+const findFailedRun = ({ finishedRuns, lastSuccessAt = "" }: LiveJob): FinishedRun | undefined =>
+    finishedRuns.find(({ hasFailed, finishedAt }) => hasFailed && finishedAt > lastSuccessAt);
 
 /** The last task of the last run, if that has failed. */
 export const findFailedTask = ({ job, ends }: Pick<JobFacts, "job" | "ends">): TaskEnd | undefined =>
-    taskIdsOf(findFailedRun(job))
-        .flatMap((task) => ends.get(task) ?? [])
+    findFailedRun(job)
+        ?.tasks?.flatMap((task) => ends.get(task) ?? [])
         .at(-1);
 
 /** Also says what would keep the next run from starting. */
 function explainUnstartedRun(
-    run: JsonObject,
+    run: FinishedRun,
     { job, role }: JobFacts,
     mesos: MesosState | undefined,
     nowMs: number,
 ): Reason[] {
-    const [created, ended] = [run["createdAt"], run["finishedAt"]].map((time) => formatMoment(asString(time)));
-    const next = { demand: demandOfJob(job, role), count: 1, subject: "The next run would wait", placedOn: [] };
-    const isActive = objectsIn(job["activeRuns"]).length > 0;
+    const [created, ended] = [run.createdAt, run.finishedAt].map(formatMoment);
+    const next = {
+        demand: demandOfJob(job.definition, role),
+        count: 1,
+        subject: "The next run would wait",
+        placedOn: [],
+    };
+    const isActive = job.activeRuns.length > 0;
     const unstarted = {
         code: "failure",
         text: `The last run never started, so it has no output. It waited for an agent from ${created} until ${ended}.`,
@@ -65,27 +61,26 @@ function explainFailedRun(facts: JobFacts, mesos: MesosState | undefined, nowMs:
     const { job, ends } = facts;
     const run = findFailedRun(job);
     if (run === undefined) return [];
-    if ("tasks" in run && taskIdsOf(run).length === 0) return explainUnstartedRun(run, facts, mesos, nowMs);
+    if (run.tasks?.length === 0) return explainUnstartedRun(run, facts, mesos, nowMs);
     const end = findFailedTask({ job, ends });
-    if (end !== undefined)
-        return [explainEnd("The last run", end, asNumber(asObject(job["run"])["mem"]), asString(job["id"]))];
+    if (end !== undefined) return [explainEnd("The last run", end, job.memMiB, job.id)];
     return [
         {
             code: "failure",
-            text: `The last run failed at ${formatMoment(asString(run["finishedAt"]))}.`,
-            evidence: taskIdsOf(run).map((task) => `task ${task}; the masters no longer know how it ended`),
-            fix: `\`pulumi-mesos logs ${asString(job["id"])} --stderr\` shows its output, if its agent still has it`,
+            text: `The last run failed at ${formatMoment(run.finishedAt)}.`,
+            evidence: run.tasks?.map((task) => `task ${task}; the masters no longer know how it ended`),
+            fix: `\`pulumi-mesos logs ${job.id} --stderr\` shows its output, if its agent still has it`,
         },
     ];
 }
 
-function explainActiveRun(run: JsonObject, facts: JobFacts, mesos: MesosState | undefined, nowMs: number): Reason[] {
+function explainActiveRun(run: JobRun, facts: JobFacts, mesos: MesosState | undefined, nowMs: number): Reason[] {
     const { job, role, lostRuns } = facts;
-    const id = asString(run["id"]);
+    const { id } = run;
     if (lostRuns?.has(id) === true) return [];
-    const states = objectsIn(run["tasks"]).map(({ status }) => stateOfTask(status));
+    const states = run.tasks.map(({ status }) => stateOfTask(status));
     if (states.includes("running")) return [];
-    const since = formatMoment(asString(run["createdAt"]));
+    const since = formatMoment(run.createdAt);
     if (states.includes("starting"))
         return [
             {
@@ -103,7 +98,7 @@ function explainActiveRun(run: JsonObject, facts: JobFacts, mesos: MesosState | 
             },
         ];
     const reasons = explainWaiting(
-        { demand: demandOfJob(job, role), count: 1, noun: "run", placedOn: [] },
+        { demand: demandOfJob(job.definition, role), count: 1, noun: "run", placedOn: [] },
         mesos,
         nowMs,
     );
@@ -121,29 +116,30 @@ function explainActiveRun(run: JsonObject, facts: JobFacts, mesos: MesosState | 
     );
 }
 
-function describeSchedule({ id, enabled, nextRunAt, concurrencyPolicy }: JsonObject, isActive: boolean): string {
-    const name = `its schedule ${asString(id)}`;
-    if (enabled === false) return `${name} is disabled, so it runs only when it is started`;
-    const next = `${name} starts it next at ${formatMoment(asString(nextRunAt))}`;
+function describeSchedule(
+    { id, enabled, nextRunAt, concurrencyPolicy }: LiveJob["schedules"][number],
+    isActive: boolean,
+): string {
+    const name = `its schedule ${id}`;
+    if (!enabled) return `${name} is disabled, so it runs only when it is started`;
+    const next = `${name} starts it next at ${formatMoment(nextRunAt)}`;
     return isActive && concurrencyPolicy === "FORBID" ? `${next}, if the active run has ended by then` : next;
 }
 
-function summarize(job: JsonObject, runs: readonly JsonObject[]): string {
-    const success = asString(asObject(job["history"])["lastSuccessAt"]);
-    const schedules = objectsIn(job["schedules"]);
+function summarize({ id, activeRuns: runs, lastSuccessAt: success, schedules }: LiveJob): string {
     const parts = [
         runs.length > 0 ? `has ${formatCount(runs.length, "active run")}` : "has no active run",
-        ...(success === "" ? [] : [`last succeeded at ${formatMoment(success)}`]),
+        ...(success === undefined ? [] : [`last succeeded at ${formatMoment(success)}`]),
         ...schedules.map((schedule) => describeSchedule(schedule, runs.length > 0)),
         ...(schedules.length === 0 ? ["without a schedule, it runs only when it is started"] : []),
     ];
-    return `Job ${asString(job["id"])} ${parts.join("; ")}.`;
+    return `Job ${id} ${parts.join("; ")}.`;
 }
 
 /** @param nowMs milliseconds since 1970 */
 export function explainJob(facts: JobFacts, mesos: MesosState | undefined, nowMs: number): Answer {
     const { job, differences } = facts;
-    const runs = objectsIn(job["activeRuns"]);
+    const runs = job.activeRuns;
     const reasons = [
         ...explainLostRuns(job, facts.lostRuns ?? new Map()).map((cause) => ({ code: "unreachable", ...cause })),
         ...runs.flatMap((run) => explainActiveRun(run, facts, mesos, nowMs)),
@@ -158,5 +154,5 @@ export function explainJob(facts: JobFacts, mesos: MesosState | undefined, nowMs
                   },
               ]),
     ];
-    return makeAnswer({ kind: "job", name: asString(job["id"]), summary: summarize(job, runs), reasons });
+    return makeAnswer({ kind: "job", name: job.id, summary: summarize(job), reasons });
 }

@@ -1,9 +1,9 @@
 /** Why a single agent does not take an instance. */
 import { type Capacity, type Demand, formatConstraint } from "../../../definitions/marathon";
+import type { QueueEntry, RefusedOffer } from "../../../clients/marathon/queue";
 import type { AgentState, MaintenanceState, MesosState } from "../../../clients/mesos/state";
 import { findExclusion, findLacking, findUsable, type Lacking, rolesOf } from "../../../definitions/placement/rule";
 import { resourceKinds } from "../../observe/amounts";
-import type { QueueEntry, RefusedOffer } from "../launchQueue";
 
 export interface Waiting {
     readonly demand: Demand;

@@ -50,8 +50,8 @@ const refusalTexts: Readonly<Record<string, string>> = {
 };
 
 function explainWithoutAgents({ queue }: Waiting, waiting: string, mesos: MesosState | undefined): Reason {
-    const refusals = Object.entries(queue?.refusals ?? {}).map(
-        ([reason, count]) => `${refusalTexts[reason] ?? reason} (${formatCount(count, "offer")})`,
+    const refusals = (queue?.refusals ?? []).map(
+        ({ reason, declined }) => `${refusalTexts[reason] ?? reason} (${formatCount(declined, "offer")})`,
     );
     if (refusals.length > 0)
         return {

@@ -8,14 +8,14 @@ import type { Reason } from "../answer";
 export interface TaskEnd {
     /** E.g. "TASK_FAILED". */
     readonly state: string;
-    readonly message: string;
+    readonly message: string | undefined;
     /** E.g. "REASON_CONTAINER_LIMITATION_MEMORY". @default - the source does not report it */
     readonly reason?: string;
-    readonly host: string;
+    readonly host?: string | undefined;
     /** @default - the source does not report it */
     readonly taskId?: string;
     /** As the server writes it, or milliseconds since 1970. */
-    readonly time: string | number;
+    readonly time: string | number | undefined;
     /** Size of its standard output and error. @default - it was not measured */
     readonly outputMiB?: number;
     /** If `up` has given its container a user. @default - it has not */
@@ -94,7 +94,7 @@ function exitStatusOf(message: string): number | undefined {
 const isKilled = (message: string): boolean => /status 137\b|signal Killed/.test(message);
 
 /** @returns undefined unless the task was ended for its use of the disk */
-export function diskUseMiB({ message }: TaskEnd): number | undefined {
+export function diskUseMiB({ message = "" }: TaskEnd): number | undefined {
     const [, amount, unit = ""] = /Disk usage \(([\d.]+)([KMGT]?B)\) exceeds quota/.exec(message) ?? [];
     return amount === undefined
         ? undefined
@@ -103,7 +103,7 @@ export function diskUseMiB({ message }: TaskEnd): number | undefined {
 
 /** @param memMiB the memory that the task asked for */
 export function findCause(end: TaskEnd, memMiB: number): Cause | undefined {
-    const { message, reason = "", state, outputMiB = 0 } = end;
+    const { message = "", reason = "", state, outputMiB = 0 } = end;
     if (outputMiB > (diskUseMiB(end) ?? Infinity) / 2)
         return {
             text: `its own output (${formatMiB(Math.ceil(outputMiB))} of stdout and stderr) used up its disk`,
@@ -131,7 +131,7 @@ const stateWords: Readonly<Record<string, string>> = {
 
 /** E.g. "exit status 137, killed, probably out of memory at 2 GiB". */
 function describeEnd(end: TaskEnd, cause: Cause | undefined): string {
-    const status = exitStatusOf(end.message);
+    const status = exitStatusOf(end.message ?? "");
     const parts = [...(status === undefined ? [] : [`exit status ${status}`]), ...(cause ? [cause.text] : [])];
     return parts.length > 0 ? parts.join(", ") : end.message || "no reason given";
 }
@@ -143,8 +143,8 @@ function describeEnd(end: TaskEnd, cause: Cause | undefined): string {
  */
 export function explainEnd(subject: string, end: TaskEnd, memMiB: number, name: string): Reason {
     const cause = findCause(end, memMiB);
-    const { state, host, time, message } = end;
-    const where = host === "" ? "" : ` on ${host}`;
+    const { state, host, time, message = "" } = end;
+    const where = host ? ` on ${host}` : "";
     const when = formatMoment(time);
     const task = end.taskId === undefined ? name : shortenTaskId(end.taskId);
     const fix = cause?.fix ?? `\`pulumi-mesos logs ${task} --stderr\` shows its output`;

@@ -30,7 +30,7 @@ export const describeTask = ({ shortId, host }: Pick<SiteTask, "shortId" | "host
     host === "" ? `task ${shortId}` : `task ${shortId} on ${host}`;
 
 export function describeEnd(task: SiteTask): string {
-    const [line = ""] = task.message.split("\n");
+    const [line = ""] = task.message?.split("\n") ?? [];
     return `${describeTask(task)} has ended: ${formatTaskState(task)}${line === "" ? "" : ` (${line})`}`;
 }
 

@@ -1,7 +1,8 @@
 /** Used and lost core-hours of a period, from Prometheus. */
+import * as z from "zod";
+import { parseAnswer } from "../../../clients/answer";
 import { HttpGroup } from "../../../clients/http/group";
 import { firstLine, UnreachableError, UserError } from "../../../common/errors";
-import { asObject, asString, objectsIn } from "../../../common/json";
 import { compareNames } from "../../../common/wording";
 import { routeToMembers } from "../../../site/plan/routes";
 import type { SitePlan } from "../../../site/plan/types";
@@ -34,24 +35,26 @@ export interface CoreHoursReport {
 const MAX_STEPS = 10_000;
 const TIMEOUTS = { answerMs: 60_000, failoverMs: 0, retryMs: 100 };
 
-interface Series {
-    readonly role: string;
-    readonly project: string;
-    readonly value: number;
-}
+const errorSchema = z.object({ error: z.string() });
+
+/** A series of a whole role has no project, and that of the coverage has no labels at all. */
+const seriesSchema = z
+    .object({
+        metric: z.object({ role: z.string().default(""), project: z.string().default("") }),
+        value: z.tuple([z.number(), z.string()]),
+    })
+    .transform(({ metric, value }) => ({ ...metric, value: Number(value[1]) }));
+
+const resultSchema = z.object({ data: z.object({ result: z.array(seriesSchema) }) });
 
 /** @param server a Prometheus (docs/querying/api.md there) */
 async function queryCoreHours(server: HttpGroup, { lengthSec, endSec }: Period): Promise<CoreHoursReport> {
-    const ask = async (query: string): Promise<Series[]> => {
+    const ask = async (query: string): Promise<z.infer<typeof seriesSchema>[]> => {
         const parameters = new URLSearchParams({ query, time: String(endSec) });
         const { status, body } = await server.requestJson("GET", `/api/v1/query?${parameters.toString()}`);
         if (status !== 200)
-            throw new UserError(`Prometheus answers HTTP ${status} ${asString(asObject(body)["error"])}`);
-        return objectsIn(asObject(asObject(body)["data"])["result"]).map(({ metric, value }) => ({
-            role: asString(asObject(metric)["role"]),
-            project: asString(asObject(metric)["project"]),
-            value: Array.isArray(value) ? Number(value[1]) : 0,
-        }));
+            throw new UserError(`Prometheus answers HTTP ${status} ${errorSchema.safeParse(body).data?.error ?? ""}`);
+        return parseAnswer(resultSchema, body, "the answer of Prometheus").data.result;
     };
     const stepSec = Math.ceil(lengthSec / MAX_STEPS);
     const sumHours = (gauge: string): string =>

@@ -1,5 +1,5 @@
 /** Reads the roles' shares from the masters and the schedulers. */
-import { parseRoles } from "../../../clients/mesos/state";
+import { readRoles } from "../../../clients/mesos/state";
 import { findWaitingInstances, findWaitingRuns, type Waiting } from "../../../programs/sharing/waiting";
 import { schedulerRole } from "../../../site/plan/schedulers";
 import { listNeeds } from "../../../site/workloads/workload";
@@ -22,9 +22,9 @@ export async function readShares({
         return [];
     };
     const [roles, own, apps = [], runs = [], ...queued] = await Promise.all([
-        masters.readPath("/roles").then(parseRoles, () => undefined),
+        readRoles(masters).catch(() => undefined),
         readFrameworkShares(plan),
-        marathon?.readPath("/v2/queue").then(findWaitingInstances, () => noteSilence("Marathon")),
+        marathon?.readQueue().then(findWaitingInstances, () => noteSilence("Marathon")),
         metronome?.listJobsWithRuns().then(
             (jobs) => findWaitingRuns(jobs, jobRole),
             () => noteSilence("Metronome"),

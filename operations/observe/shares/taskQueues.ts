@@ -1,6 +1,6 @@
 /** What waits in the frameworks that run as tasks. */
 import { HttpGroup } from "../../../clients/http/group";
-import { asObject } from "../../../common/json";
+import { isObject } from "../../../common/json";
 import { findWaitingTasks, type Waiting } from "../../../programs/sharing/waiting";
 import { routeToMembers } from "../../../site/plan/routes";
 import { listServices } from "../../../site/plan/services";
@@ -15,7 +15,7 @@ export async function readTaskQueue(plan: SitePlan, queue: TaskQueue): Promise<W
     const urls = [taskQueueUrl(queue, members[0]?.connection.address)];
     const page = new HttpGroup(queue.title, { urls, route: routeToMembers(members) });
     const status = await page.tryGet("/status.json", TIMEOUT_MS);
-    if (status === undefined) throw new Error("it does not answer");
-    if (asObject(status)["master"] === undefined) throw new Error("it is not subscribed to a master");
+    if (!isObject(status)) throw new Error("it does not answer");
+    if (status["master"] === undefined) throw new Error("it is not subscribed to a master");
     return findWaitingTasks(status);
 }

@@ -3,7 +3,6 @@ import type { Credential } from "../../../clients/credential";
 import type { Route } from "../../../clients/ssh/connection";
 import { openSsh, type Ssh } from "../../../clients/ssh/ssh";
 import { groupBy } from "../../../common/groupBy";
-import { asNumber } from "../../../common/json";
 import { compareNames } from "../../../common/wording";
 import { listServices } from "../../../site/plan/services";
 import type { SitePlan } from "../../../site/plan/types";
@@ -135,10 +134,10 @@ export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
         load: sumLoads(services.flatMap(({ service }) => service.load ?? [])),
         tasks: metrics && {
             // A worker that is leaving can run for hours in the state "killing".
-            running: asNumber(metrics["master/tasks_running"]) + asNumber(metrics["master/tasks_killing"]),
-            staging: asNumber(metrics["master/tasks_staging"]),
+            running: (metrics["master/tasks_running"] ?? 0) + (metrics["master/tasks_killing"] ?? 0),
+            staging: metrics["master/tasks_staging"] ?? 0,
         },
-        frameworks: metrics && asNumber(metrics["master/frameworks_active"]),
+        frameworks: metrics && (metrics["master/frameworks_active"] ?? 0),
         work,
         shares,
         pending,

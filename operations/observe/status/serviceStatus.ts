@@ -1,7 +1,7 @@
 /** The state of single services, from their endpoints. Every request has a time limit, because a dead host does not answer at all. */
 import type { Credential } from "../../../clients/credential";
 import { type DiscoveryReport, readDiscoveryReport } from "../../../clients/discoveryReport";
-import { roundAmount } from "../../../definitions/mesos/amounts";
+import { readAgentList, type RegisteredAgent } from "../../../clients/mesos/agentList";
 import { askForLeader, isOutsideQuorum } from "../../../clients/mesos/masterHealth";
 import { type MesosResponse, requestMesos } from "../../../clients/mesos/request";
 import { requestText } from "../../../clients/http/request";
@@ -11,7 +11,6 @@ import { testReach } from "../../../clients/ssh/reach";
 import type { MesosTls } from "../../../clients/tls";
 import { zookeeperClient } from "../../../clients/zookeeper/client";
 import { groupBy } from "../../../common/groupBy";
-import { asNumber, asObject, objectsIn } from "../../../common/json";
 import type { HostSpec } from "../../../site/plan/types";
 import { serviceKinds, servicePort, toProbed } from "../../../site/serviceKinds";
 import { hasPlaceholder } from "../../../site/unknownValues";
@@ -24,18 +23,6 @@ const LOGIN_SILENCE_MS = 3000;
 
 const timeoutMs = 3000;
 
-/** An agent in the leading master's `/slaves`. */
-interface RegisteredAgent {
-    readonly hostname: string;
-    readonly pid: string;
-    readonly active: boolean;
-    readonly deactivated?: boolean;
-    readonly drain_info?: object;
-    readonly version?: string;
-    readonly resources?: Readonly<Record<string, unknown>>;
-    readonly used_resources?: Readonly<Record<string, unknown>>;
-}
-
 export interface LeadingMaster {
     readonly agents: readonly RegisteredAgent[];
     /** @default - it waits for no agent */
@@ -44,9 +31,9 @@ export interface LeadingMaster {
     readonly metrics: Readonly<Record<string, number>>;
 }
 
-const loadOf = ({ resources = {}, used_resources: used = {} }: RegisteredAgent): Load => ({
-    cpus: { used: roundAmount(asNumber(used["cpus"])), total: roundAmount(asNumber(resources["cpus"])) },
-    memMiB: { used: roundAmount(asNumber(used["mem"])), total: roundAmount(asNumber(resources["mem"])) },
+const loadOf = ({ load: { used, total } }: RegisteredAgent): Load => ({
+    cpus: { used: used.cpus, total: total.cpus },
+    memMiB: { used: used.memMiB, total: total.memMiB },
 });
 
 const agentsByName = new WeakMap<LeadingMaster, ReadonlyMap<string, readonly RegisteredAgent[]>>();
@@ -63,20 +50,20 @@ export function agentStatus({ host, service }: HostSpec, leader: LeadingMaster |
     const { pool, hostname, port } = service;
     const agent = { what: serviceKinds().mesosAgent.title, pool };
     if (leader === undefined) return { ...agent, state: "unknown", trouble: "no leading master answers" };
-    const matches = findRegistered(leader, hostname).filter((one) => one.pid.endsWith(`:${port}`));
-    const registered = matches.find(({ active }) => active) ?? matches[0];
+    const matches = findRegistered(leader, hostname).filter((one) => one.port === port);
+    const registered = matches.find(({ isActive }) => isActive) ?? matches[0];
     if (registered === undefined)
         return leader.recovery?.hostnames.has(hostname)
             ? { ...agent, state: "down", isAwaited: true, trouble: leader.recovery.text }
             : { ...agent, state: "down", trouble: "not registered" };
     const details = { ...agent, version: registered.version, load: loadOf(registered) };
-    if (registered.deactivated === true || registered.drain_info !== undefined)
+    if (registered.trouble !== undefined && registered.trouble !== "disconnected")
         return {
             ...details,
             state: "drained",
             trouble: service.drained === true ? undefined : "drained, but not declared as drained",
         };
-    return registered.active
+    return registered.isActive
         ? { ...details, state: "active" }
         : { ...details, state: "inactive", trouble: "disconnected from the master" };
 }
@@ -141,10 +128,16 @@ export async function readMaster(
                 status: { what, version, state: "follower" },
                 knowsNoLeader: (await askForLeader(ask)) === undefined,
             };
-        const answer = await ask("/slaves");
-        const lists = asObject(answer.status === 200 ? JSON.parse(answer.body) : {});
-        const agents = objectsIn(lists["slaves"]) as unknown as RegisteredAgent[];
-        const recovery = await readRecovery(lists, async () => JSON.parse((await ask("/flags")).body) as unknown);
+        const readPath = async (path: string): Promise<unknown> => {
+            const { status, body } = await ask(path);
+            if (status !== 200) throw new Error(`HTTP ${status} for ${path}`);
+            return JSON.parse(body);
+        };
+        // A new leader answers 503 while it reads its registry.
+        const list = await readAgentList({ readPath }).catch(() => undefined);
+        if (list === undefined) return { status: { what, version, state: "leader" } };
+        const { agents } = list;
+        const recovery = await readRecovery(list, { readPath });
         return { status: { what, version, state: "leader" }, leader: { agents, metrics, recovery } };
     } catch (error) {
         return { status: await explainSilence(spec, (error as Error).message) };

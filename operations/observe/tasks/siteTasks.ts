@@ -2,9 +2,8 @@
 import type { AgentAddress } from "../../../clients/mesos/agent";
 import { agentRequests, type ListedAgent, readAgentTasks } from "../../../clients/mesos/agentTasks";
 import { findOwner, type Owner, shortenTaskId } from "../../../clients/mesos/taskOwner";
-import { type MesosTask, parseTaskListing, type TaskListing } from "../../../clients/mesos/tasks";
+import { getTaskListing, type MesosTask, type TaskListing } from "../../../clients/mesos/tasks";
 import { firstLine, UnreachableError } from "../../../common/errors";
-import { asObject, asString } from "../../../common/json";
 import type { SiteServers } from "../servers";
 import { sweepHosts } from "../sweep";
 import { findTaskPlaces, type TaskGroup } from "./taskPlaces";
@@ -43,8 +42,7 @@ export class TaskReader {
     }
 
     private async readMarathonId(): Promise<string | undefined> {
-        const info = await this.servers.marathon?.http.tryGet("/v2/info", 3000);
-        return asString(asObject(info)["frameworkId"]) || undefined;
+        return (await this.servers.marathon?.tryReadInfo())?.frameworkId;
     }
 
     private async complete(
@@ -66,7 +64,7 @@ export class TaskReader {
     }
 
     private async askMaster(): Promise<SiteTasks> {
-        return this.locateTasks(parseTaskListing(await this.servers.masters.callOperatorApi("GET_STATE", {})));
+        return this.locateTasks(await getTaskListing(this.servers.masters));
     }
 
     private async locateTasks(listing: TaskListing): Promise<SiteTasks> {

@@ -6,7 +6,6 @@ import type { Owner } from "../../../clients/mesos/taskOwner";
 import type { TaskAmounts } from "../../../clients/mesos/tasks";
 import { firstLine } from "../../../common/errors";
 import { groupBy } from "../../../common/groupBy";
-import { asObject, asString, objectsIn } from "../../../common/json";
 import { compareNames } from "../../../common/wording";
 import type { SiteServers } from "../servers";
 import { type Selection, selectFromAllTasks, selectTasks, type Subject, type SubjectKind } from "./selectTasks";
@@ -73,16 +72,15 @@ async function readHealth(servers: SiteServers, tasks: readonly SiteTask[]): Pro
     const { marathon } = servers;
     const apps = new Set(tasks.flatMap(({ owner, hasEnded }) => (owner.kind === "app" && !hasEnded ? owner.name : [])));
     if (marathon === undefined || apps.size === 0 || servers.failures.has("Marathon")) return new Map();
-    const answers = await servers.tryRead("Marathon", async () =>
+    const listed = await servers.tryRead("Marathon", async () =>
         servers.isLarge && apps.size <= MAX_SINGLE_APPS
-            ? Promise.all(Array.from(apps, async (id) => (await marathon.readObject(`/v2/apps${id}`))?.["app"]))
-            : [await marathon.readPath("/v2/tasks")],
+            ? (await Promise.all(Array.from(apps, (id) => marathon.readApp(id)))).flatMap((app) => app?.tasks ?? [])
+            : marathon.listTasks(),
     );
-    const listed = (answers ?? []).flatMap((answer) => objectsIn(asObject(answer)["tasks"]));
     return new Map(
-        listed.flatMap((task) => {
+        listed?.flatMap((task) => {
             const results = healthResultsOf(task);
-            return results.length === 0 ? [] : [[asString(task["id"]), results.every(({ alive }) => alive === true)]];
+            return results.length === 0 ? [] : [[task.id, results.every(({ alive }) => alive)]];
         }),
     );
 }
@@ -125,7 +123,7 @@ function makeRow(task: SiteTask, marathonHealth: boolean | undefined, measuremen
         isAgentSilent: typeof measured === "string" ? true : undefined,
         startedAt: toIso(task.startedMs),
         endedAt: toIso(task.endedMs),
-        message: hasEnded && task.message !== "" ? task.message : undefined,
+        message: (hasEnded && task.message) || undefined,
         requested,
         limits: { cpus: use?.limits.cpus ?? requested.cpus, memMiB: use?.limits.memMiB ?? requested.memMiB },
         used: use?.used ?? {},

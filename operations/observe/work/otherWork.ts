@@ -1,7 +1,7 @@
 /** The work that Marathon and Metronome do not know: orphans, what workloads report, quotas, and alerts. */
 import { HttpGroup } from "../../../clients/http/group";
 import { toSecureUrl } from "../../../clients/http/request";
-import { parseRoles } from "../../../clients/mesos/state";
+import { readRoles } from "../../../clients/mesos/state";
 import { firstLine } from "../../../common/errors";
 import { groupBy } from "../../../common/groupBy";
 import { isObject, type JsonObject } from "../../../common/json";
@@ -88,12 +88,12 @@ async function readReportedWork(servers: SiteServers): Promise<WorkItem[]> {
 }
 
 async function readQuotas(servers: SiteServers): Promise<WorkItem[]> {
-    const answer = await servers.tryRead("Mesos", () => servers.masters.readPath("/roles"));
-    if (answer === undefined) {
+    const roles = await servers.tryRead("Mesos", () => readRoles(servers.masters));
+    if (roles === undefined) {
         const text = servers.failures.get("Mesos") ?? "";
         return Object.keys(servers.access.site.quotas).map((name) => ({ kind: "quota", name, state: "unknown", text }));
     }
-    return listQuotas(parseRoles(answer));
+    return listQuotas(roles);
 }
 
 /** Also those that do not fire. */

@@ -41,14 +41,14 @@ function findOnAgent({ agent, tasks, volumes }: Inventory, frameworkId: string):
         const all = tasksOf.get(id) ?? [];
         const kept = volumesOf.get(id);
         const active = all.filter(isActive);
-        const role = (kept?.[0] ?? active[0])?.role;
-        if (id === undefined || role === undefined) return [];
+        const first = kept?.[0] ?? active[0];
+        if (id === undefined || first === undefined) return [];
         const attempt = lastAttempt(active.length > 0 ? active : all);
         const reservation = kept && { id: labelOf(kept[0]), volumeIds: kept.map((volume) => volume.id) };
         // An ended task may have had the id of a running one.
         const latest = new Map([...all, ...active].map((task) => [task.id, task]));
         const current = [...latest.values()].filter((task) => attemptOf(task) === attempt);
-        return [{ id, role, agent, tasks: current, reservation, volumes: kept ?? [] }];
+        return [{ id, role: first.role, agent, tasks: current, reservation, volumes: kept ?? [] }];
     });
 }
 

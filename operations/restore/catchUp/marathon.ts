@@ -45,10 +45,10 @@ export const replaceInstances = (nodes: NodeTree, root: string, records: readonl
     ]);
 
 async function listDefinitions(client: MarathonClient): Promise<ReadonlyMap<string, LiveDefinition>> {
-    const toEntries = (kind: DefinitionKind, list: unknown): [string, LiveDefinition][] =>
-        objectsIn(list).map((definition) => [asString(definition["id"]), { kind, definition }]);
-    const { apps } = asObject(await client.readPath("/v2/apps"));
-    return new Map([...toEntries("app", apps), ...toEntries("pod", await client.readPath("/v2/pods"))]);
+    const live = new Map<string, LiveDefinition>();
+    for (const kind of ["app", "pod"] as const)
+        for (const definition of await client.listDefinitions(kind)) live.set(definition.id, { kind, definition });
+    return live;
 }
 
 const hasCommandCheck = ({ healthCheck }: JsonObject): boolean => asObject(healthCheck)["exec"] !== undefined;

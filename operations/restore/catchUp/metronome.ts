@@ -4,7 +4,6 @@ import type { MetronomeClient } from "../../../clients/metronome/client";
 import { normalizeJob, normalizeSchedule } from "../../../definitions/metronome";
 import { encodeActiveRun, jobPath, listRunNodes, runPath } from "../../../clients/metronome/storage";
 import { UserError } from "../../../common/errors";
-import { asString } from "../../../common/json";
 import type { JobItem } from "../../../site/plan/workItems";
 import type { JobsPlan } from "./jobs";
 import { type FillSecrets, replaceInstances, type Rewrite } from "./marathon";
@@ -16,7 +15,7 @@ async function writeSchedule(client: MetronomeClient, { name, schedule }: JobIte
         if (changedFields(normalizeSchedule(live), wanted).length > 0) await client.updateSchedule(name, wanted);
         return;
     }
-    if (live !== undefined) await client.deleteSchedule(name, asString(live["id"]));
+    if (live !== undefined) await client.deleteSchedule(name, live.id);
     if (wanted !== undefined) await client.createSchedule(name, wanted);
 }
 

@@ -335,7 +335,7 @@ export class DataRestore {
         const ids = this.stores.flatMap(({ set }) => set.source.app ?? []);
         const marathon = ids.length === 0 ? undefined : await connectToMarathon(this.context);
         if (marathon === undefined) return [];
-        const wait = () => waitForApps(marathon.http, undefined, { only: ids });
+        const wait = () => waitForApps(marathon, undefined, { only: ids });
         return (await this.context.progress.runStep("apps", wait)).problems;
     }
 }

@@ -3,9 +3,8 @@ import { withoutVersion } from "../../../clients/marathon/client";
 import { type App, instancesOf } from "../../../definitions/marathon";
 import { isPod } from "../../../definitions/marathon/change";
 import { withInstances } from "../../../definitions/marathon/upgrade";
-import { isActive, parseMasterState } from "../../../clients/mesos/inventory";
+import { isActive, readInventories } from "../../../clients/mesos/inventory";
 import { UserError } from "../../../common/errors";
-import { asObject } from "../../../common/json";
 import { ownerOf } from "../catchUp/instances";
 import { connectToMasters } from "../masters";
 import { pollUntil } from "../../../common/poll";
@@ -39,7 +38,7 @@ export async function pauseApp(context: RescueContext, declared: App, work: () =
         return status.instances;
     };
     const isStopped = async (): Promise<boolean> =>
-        !parseMasterState(asObject(await mesos.readPath("/state"))).some(({ tasks }) =>
+        !(await readInventories(mesos)).some(({ tasks }) =>
             tasks.some((task) => isActive(task) && ownerOf(task) === id),
         );
     const before = await scale(0);

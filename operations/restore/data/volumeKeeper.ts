@@ -7,8 +7,10 @@ import type { App } from "../../../definitions/marathon";
 import { reservationLabels, toSafePath } from "../../../clients/marathon/storage/ids";
 import { formatInstance, type InstanceRecord } from "../../../clients/marathon/storage/instances";
 import { listRecords, readDefinitions, readInstances, recordPath } from "../../../clients/marathon/storage/layout";
+import { readAgentList } from "../../../clients/mesos/agentList";
 import type { HttpMesosClient } from "../../../clients/mesos/client";
-import { type AgentDescription, parseMasterState } from "../../../clients/mesos/inventory";
+import { type AgentDescription, toInventory } from "../../../clients/mesos/inventory";
+import { withoutOlderFields } from "../../../clients/mesos/messages";
 import {
     asVolume,
     containsResources,
@@ -20,7 +22,6 @@ import {
 import type { ZooKeeperSession } from "../../../clients/zookeeper/session";
 import { type NodeTree, readTree } from "../../../clients/zookeeper/tree";
 import { UserError } from "../../../common/errors";
-import { asObject, objectsIn, omitKeys } from "../../../common/json";
 import { agentCapacities } from "../../../site/plan/capacities";
 import { principalSecret } from "../../../site/plan/principals";
 import { type Framework, listFrameworks, readStoredId } from "../catchUp/frameworks";
@@ -53,9 +54,11 @@ export interface VolumeSurvey {
     readonly frameworkId: string;
 }
 
-/** Without the fields of the endpoint's older format, and without the role that uses them. */
-const parseResources = (list: unknown): Resource[] =>
-    objectsIn(list).map((one) => omitKeys(one, "role", "reservation", "allocation_info") as unknown as Resource);
+/** As a call must name it: in one form, and without the role that uses it. */
+function toBareResource(resource: Resource): Resource {
+    const { allocation_info: _, ...bare } = withoutOlderFields(resource);
+    return bare;
+}
 
 const labelOf = ({ reservations }: Resource, name: string): string =>
     reservations?.at(-1)?.labels?.labels.find(({ key }) => key === name)?.value ?? "";
@@ -105,10 +108,8 @@ export class VolumeKeeper {
         const nodes = await this.inZooKeeper((session) => readTree(session, `${this.marathon.path}/state`));
         const frameworkId = readStoredId(this.marathon, nodes);
         if (frameworkId === undefined) throw new UserError("Marathon has never registered with Mesos");
-        const slaves = objectsIn(asObject(await this.masters.operator.readPath("/slaves"))["slaves"]).filter(
-            ({ active }) => active === true,
-        );
-        const inventories = parseMasterState({ slaves });
+        const connected = (await readAgentList(this.masters.operator)).agents.filter(({ isActive }) => isActive);
+        const inventories = connected.map((agent) => toInventory(agent));
         const found = findInstances(inventories, frameworkId).filter((one) => ownerOf(one) === app);
         const isLeftover = (resource: Resource): boolean => {
             const id = labelOf(resource, reservationLabels.instance);
@@ -120,21 +121,19 @@ export class VolumeKeeper {
             .flatMap((pool) => pool.agents)
             .flatMap(({ host, service }, position): LiveAgent[] => {
                 const capacity = capacities[position];
-                const index = slaves.findIndex(({ hostname }) => hostname === capacity?.hostname);
-                const [slave, description] = [slaves[index], inventories[index]?.agent];
-                if (service.kind !== "mesosAgent" || !capacity || !slave || !description) return [];
-                const leftovers = Object.values(asObject(slave["reserved_resources_full"]))
-                    .flatMap(parseResources)
-                    .filter(isLeftover);
-                const unreserved = parseResources(slave["unreserved_resources_full"]);
-                const used = parseResources(slave["used_resources_full"]).filter((one) =>
-                    containsResources(unreserved, [one]),
-                );
+                const index = connected.findIndex(({ hostname }) => hostname === capacity?.hostname);
+                const [agent, description] = [connected[index], inventories[index]?.agent];
+                if (service.kind !== "mesosAgent" || !capacity || !agent || !description) return [];
+                const leftovers = agent.resources.reserved.map(toBareResource).filter(isLeftover);
+                const unreserved = agent.resources.unreserved.map(toBareResource);
+                const used = agent.resources.used
+                    .map(toBareResource)
+                    .filter((one) => containsResources(unreserved, [one]));
                 const unused = [
                     ...subtractResources(unreserved, used),
                     ...leftovers.map((one) => ({ ...one, reservations: [] })),
                 ];
-                const free = slave["deactivated"] === true ? [] : normalizeResources(unused);
+                const free = agent.trouble === undefined ? normalizeResources(unused) : [];
                 return [{ host, workDir: service.workDir, capacity, description, leftovers, free }];
             });
         const recorded = readInstances(nodes, this.marathon.path);

@@ -1,13 +1,10 @@
 /** Whether an agent can keep its reservations under new settings. */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
-import { containsRanges, type NumberRange } from "../../../common/ranges";
+import { listPorts, type Resource, sumScalars } from "../../../clients/mesos/messages";
+import { containsRanges } from "../../../common/ranges";
 import type { AgentResources } from "../../plan/types";
 
 /** The path of the disk that a resource is on; empty for the one of the work directory, and for other resources. */
-function diskPathOf({ disk }: JsonObject): string {
-    const { mount, path } = asObject(asObject(disk)["source"]);
-    return asString(asObject(mount ?? path)["root"]);
-}
+const diskPathOf = ({ disk }: Resource): string => (disk?.source?.mount ?? disk?.source?.path)?.root ?? "";
 
 /**
  * An agent reads its reservations and volumes from `meta/resources`, even under a new id, and does not start if they do not fit its
@@ -16,28 +13,24 @@ function diskPathOf({ disk }: JsonObject): string {
  * @param present the agent's resources as the masters report them
  */
 export function canKeepReservations(
-    present: readonly JsonObject[],
+    present: readonly Resource[],
     before: AgentResources,
     after: AgentResources,
 ): boolean {
     const kept = present.filter(
-        ({ reservations, disk }) =>
-            objectsIn(reservations).some(({ type }) => type === "DYNAMIC") ||
-            asObject(disk)["persistence"] !== undefined,
+        ({ reservations = [], disk }) =>
+            reservations.some(({ type }) => type === "DYNAMIC") || disk?.persistence !== undefined,
     );
     if (kept.length === 0) return true;
-    const select = (wanted: string, path = ""): JsonObject[] =>
-        kept.filter((resource) => resource["name"] === wanted && diskPathOf(resource) === path);
+    const select = (wanted: string, path = ""): Resource[] =>
+        kept.filter((resource) => resource.name === wanted && diskPathOf(resource) === path);
     // Mesos counts in thousandths.
     const fits = (name: string, limit = 0, path?: string): boolean =>
-        select(name, path).reduce((sum, { scalar }) => sum + asNumber(asObject(scalar)["value"]), 0) < limit + 0.0005;
+        sumScalars(select(name, path), name) < limit + 0.0005;
     const keepsDisks = (before.disks ?? []).every(({ type, path, sizeMiB }) => {
         const size = after.disks?.find((disk) => disk.type === type && disk.path === path)?.sizeMiB;
         return fits("disk", type === "mount" && size !== sizeMiB ? 0 : size, path);
     });
-    const ports = select("ports")
-        .flatMap(({ ranges }) => objectsIn(asObject(ranges)["range"]))
-        .map(({ begin, end }): NumberRange => [asNumber(begin), asNumber(end)]);
     return (
         before.role === after.role &&
         fits("cpus", after.cpus) &&
@@ -45,6 +38,6 @@ export function canKeepReservations(
         fits("disk", after.diskMiB) &&
         keepsDisks &&
         fits("gpus", after.gpus) &&
-        containsRanges(after.ports, ports)
+        containsRanges(after.ports, listPorts(kept))
     );
 }

@@ -5,7 +5,6 @@
 import type { Credential } from "../../../clients/credential";
 import { HttpMesosClient } from "../../../clients/mesos/client";
 import type { MesosRequest, MesosResponse } from "../../../clients/mesos/request";
-import { idOf } from "../../../clients/mesos/tasks";
 import { asNumber, asObject, asString, formatValue, type JsonObject, objectsIn } from "../../../common/json";
 import { amountOf, convert, Refusal, refuseIf, reservationOf, withOlderFields } from "./resources";
 
@@ -118,11 +117,22 @@ export class FakeMesos {
 
     /** What `/slaves` and `/state` show. */
     public describeState() {
-        const slaves = this.listAgents().map(([hostname, { id, resources }]) => {
+        const slaves = this.listAgents().map(([hostname, agent]) => {
+            const { id, resources } = agent;
             const reserved: Record<string, JsonObject[]> = {};
             for (const resource of resources.filter((one) => "reservations" in one))
                 (reserved[asString(reservationOf(resource)["role"])] ??= []).push(withOlderFields(resource));
-            return { id, hostname, reserved_resources_full: reserved };
+            return {
+                id,
+                hostname,
+                pid: `slave(1)@${agent.ip}:5051`,
+                active: isActive(agent),
+                deactivated: agent.isDeactivated,
+                resources: {},
+                used_resources: {},
+                reserved_resources_full: reserved,
+                unreserved_resources_full: resources.filter((one) => !("reservations" in one)),
+            };
         });
         const describeTask = ({ id, agentId, state = "TASK_RUNNING", role = "*", sinceMs = 0 }: MesosTask) => ({
             id,
@@ -212,6 +222,7 @@ export class FakeMesos {
                 return {
                     frameworks: this.frameworks.map(({ id, name, principal, isConnected = true }) => ({
                         framework_info: { id: { value: id }, name, principal },
+                        active: isConnected,
                         connected: isConnected,
                     })),
                 };
@@ -219,6 +230,7 @@ export class FakeMesos {
                 return {
                     tasks: this.tasks.map(({ id, frameworkId, agentId, state = "TASK_RUNNING", labels }) => ({
                         task_id: { value: id },
+                        name: id,
                         framework_id: { value: frameworkId },
                         agent_id: { value: agentId },
                         state,
@@ -238,7 +250,7 @@ export class FakeMesos {
 
     /** @returns the status of a success */
     private change(type: string, call: JsonObject): number {
-        const id = idOf(call["agent_id"] ?? call["framework_id"]);
+        const id = asString(asObject(call["agent_id"] ?? call["framework_id"])["value"]);
         const verb = VERBS[type];
         const grace = formatValue(asObject(call["max_grace_period"])["seconds"]);
         this.changes.push(verb === undefined ? type : `${verb} ${id} ${grace}`.trim());

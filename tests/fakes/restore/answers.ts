@@ -132,7 +132,12 @@ export function answerAsMarathon(site: FakeSite, name: string, method: string, p
     const id = path.replace("/v2/apps", "") || asString(definition?.["id"]);
     const apps = site.listApps().map((app): JsonObject => {
         const own = site.instances.filter((one) => one.app === app["id"] && one.frameworkId === site.frameworkId);
-        return { ...app, tasksRunning: own.filter(({ isRunning }) => isRunning).length, tasksUnhealthy: 0 };
+        return {
+            ...app,
+            tasksRunning: own.filter(({ isRunning }) => isRunning).length,
+            tasksHealthy: 0,
+            tasksUnhealthy: 0,
+        };
     });
     const app = apps.find((one) => one["id"] === id);
     if (method !== "GET") {

@@ -15,7 +15,7 @@ import { until } from "../../support/until";
 
 const server = createServer(({ url = "" }, response) => {
     if (url.startsWith("/v2/events")) response.flushHeaders();
-    else response.end(JSON.stringify({ apps: [], get_agents: {} }));
+    else response.end(JSON.stringify(/^\/v.\/(deployments|jobs)/.test(url) ? [] : { apps: [], get_agents: {} }));
 });
 /** As in `status`, the time for a failover is over before the first attempt fails. */
 const timeouts = { answerMs: 8000, failoverMs: 0, retryMs: 10 };

@@ -2,6 +2,7 @@
 import { demandOfPod } from "../../../definitions/marathon/demand";
 import { agentStatus } from "../../../operations/observe/status/serviceStatus";
 import type { HostSpec } from "../../../site";
+import { liveAgents } from "../../fakes/completeAnswers";
 
 test("the load of an agent", () => {
     const spec = { host: "w1", service: { kind: "mesosAgent", pool: "work", hostname: "w1", port: 5051 } };
@@ -12,7 +13,7 @@ test("the load of an agent", () => {
         resources: { cpus: 1 + 0.118 },
         used_resources: { cpus: 0.1 + 0.2 },
     };
-    const { load } = agentStatus(spec as HostSpec, { agents: [agent], metrics: {} });
+    const { load } = agentStatus(spec as HostSpec, { agents: liveAgents(agent), metrics: {} });
     expect(load?.cpus).toEqual({ used: 0.3, total: 1.118 });
 });
 

@@ -93,7 +93,7 @@ test("callers share the list of agents, but never one that was asked for before 
     const client = new HttpMesosClient([{ name: "m1", address, port }], undefined, {});
     const askMany = () => Promise.all(Array.from({ length: 500 }, async () => (await client.listAgents())[0]?.id));
     const listOf = (value: string): string =>
-        JSON.stringify({ get_agents: { agents: [{ agent_info: { id: { value } } }] } });
+        JSON.stringify({ get_agents: { agents: [{ agent_info: { id: { value }, hostname: "w1" }, active: true }] } });
     const early = askMany();
     (await nextRequest()).end("{}");
     const first = await nextRequest();

@@ -12,7 +12,7 @@ jest.mock("../../../clients/scheduler/testTask", () => ({
 function testAgent(runCommand: Ssh["runCommand"]) {
     const masters = {
         findLeader: () => Promise.resolve({ name: "m1", address: "127.0.0.1", port: 5050 }),
-        readPath: () => Promise.resolve({}),
+        readPath: () => Promise.resolve({ slaves: [] }),
     };
     const plain = hostConfig("a1", agentService);
     const testTasks = { principal: "marathon", roles: ["services"], user: "nobody" };

@@ -13,6 +13,7 @@ const scalar = (name: string, value: number, role?: string): object => ({
 const agent = (hostname: string, resources: object[], more: object = {}): object => ({
     active: true,
     agent_info: {
+        id: { value: hostname },
         hostname,
         attributes: [
             { name: "rack", type: "TEXT", text: { value: "r1" } },
@@ -76,7 +77,7 @@ test.each<[string, object[], Partial<Demand>, string[]]>([
             agent("w1", plain),
             agent("w2", plain, { deactivated: true }),
             agent("w3", plain, { active: false }),
-            agent("w4", plain, { drain_info: {} }),
+            agent("w4", plain, { drain_info: { state: "DRAINING" } }),
         ],
         { instances: 2, constraints: [{ field: "hostname", operator: "UNIQUE" }] },
         ["constraint hostname UNIQUE needs 2 agents, 1 match"],

@@ -1,3 +1,4 @@
+import { resourceSchema } from "../../../clients/mesos/messages";
 import { volumesIn } from "../../../clients/mesos/volumes";
 import { UserError } from "../../../common/errors";
 import type { JsonObject } from "../../../common/json";
@@ -45,7 +46,10 @@ beforeEach(() => {
 const findFree = (name: string) => agent.resources.find((one) => one["name"] === name && !("reservations" in one));
 const free = () => Object.fromEntries(["cpus", "mem", "disk"].map((name) => [name, amountOf(findFree(name))]));
 const freePorts = (): string => formatRanges(rangesOf(findFree("ports")));
-const volumes = () => Object.fromEntries(volumesIn(agent.resources, "").map(({ id, sizeMiB }) => [id, sizeMiB]));
+const volumes = () =>
+    Object.fromEntries(
+        volumesIn(resourceSchema.array().parse(agent.resources), "").map(({ id, sizeMiB }) => [id, sizeMiB]),
+    );
 
 /** Somebody else does it. */
 function reserve(name: string, value: number, reservation: JsonObject): void {

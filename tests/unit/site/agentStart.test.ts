@@ -223,8 +223,9 @@ describe("disks", () => {
     test("a volume on a mount disk needs that very disk, and none of the agent's other space", () => {
         const volume = {
             name: "disk",
+            type: "SCALAR" as const,
             scalar: { value: 50_000 },
-            disk: { persistence: {}, source: { mount: { root: "/mnt/a" } } },
+            disk: { persistence: { id: "v" }, source: { mount: { root: "/mnt/a" } } },
         };
         const keeps = (...disks: object[]): boolean =>
             canKeepReservations(

@@ -154,7 +154,7 @@ export class WorkerTracker extends DemandTracker implements YieldingTracker {
     public review(survey: Survey | undefined, occupants: readonly Occupant[], nowMs: number): Notice[] {
         for (const { id, hostname, address } of survey?.agents ?? []) {
             this.hostNames.set(id, hostname);
-            this.addresses.set(hostname, address.replace(/:\d+$/, ""));
+            this.addresses.set(hostname, address);
         }
         // Workers that cannot serve their project would waste the room.
         const faults = this.describeFaults();

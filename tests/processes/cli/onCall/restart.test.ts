@@ -18,7 +18,7 @@ beforeEach(async () => {
 afterEach(() => server.stop());
 
 const listTasks = (): string[] => server.readyInstances("/web").flatMap(({ tasks }) => tasks);
-const readDefinition = (): unknown => withoutVersion(server.marathon.specs.get("/web")?.definition);
+const readDefinition = (): unknown => withoutVersion(server.marathon.specs.get("/web")?.definition ?? {});
 
 async function create(more: object = {}): Promise<void> {
     await client.create("app", { id: "/web", cmd: "serve", cpus: 1, instances: 2, ...more });

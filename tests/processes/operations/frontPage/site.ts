@@ -10,6 +10,7 @@ import type { LauncherStatus } from "../../../../workloads/builds/program/launch
 import { startPageServer } from "../../../../workloads/builds/program/serve";
 import { formatCampaignPage } from "../../../../workloads/campaigns/program/page";
 import { formatWorkQueuePage } from "../../../../workloads/workQueue/program/report";
+import { completeAnswer } from "../../../fakes/completeAnswers";
 import { BUILD, makeRun, openHistory } from "../../../support/releaseHistory";
 import { campaignStatus } from "../../../support/releaseSite";
 
@@ -24,7 +25,7 @@ const serveApi = (answers: Readonly<Record<string, object>>, password = ""): Pro
     listen(
         createRoutes().all("*", (c) =>
             atob(c.req.header("authorization")?.slice("Basic ".length) ?? "").endsWith(password)
-                ? c.json(answers[c.req.path] ?? [])
+                ? c.json<object>(completeAnswer(c.req.path, answers[c.req.path]) ?? [])
                 : c.text("", 401),
         ),
     );
@@ -103,7 +104,7 @@ export async function startSources(dir: string): Promise<Record<string, Server>>
     const apps = [{ id: "/builds/store", instances: 1, tasksRunning: 1, tasks: [{ state: "TASK_RUNNING" }] }];
     return {
         "masters port": await serveApi({ "/roles": { roles: ROLES } }, SECRETS["principal-front-page"]),
-        "marathon port": await serveApi({ "/v2/apps": { apps } }, SECRETS["marathon-http"]),
+        "marathon port": await serveApi({ "/v2/apps": { apps }, "/v2/queue": { queue: [] } }, SECRETS["marathon-http"]),
         "metronome port": await serveApi({ "/v1/jobs": JOBS }),
         "workloads workQueue port": await servePage(
             { name: "workqueue", version: "test", leader: "", leads: true, master: "bm1:5050", troubles: [], shares },

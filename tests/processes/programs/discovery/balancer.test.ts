@@ -179,6 +179,7 @@ describeWithHaproxy("the balancer", () => {
             await new Promise<void>((resolve) => server.listen(0, "127.0.0.2", resolve));
             const task = {
                 id: name,
+                state: "TASK_RUNNING",
                 host: "127.0.0.2",
                 ports: [portOf(server)],
                 healthCheckResults: [{ alive: true }],

@@ -109,6 +109,7 @@ describeWithHaproxy("a load balancer that faces the network", () => {
             portDefinitions: [{ port: ports.first }, { port: ports.second }],
             tasks: tasks.map((task, index) => ({
                 id: `web.${index}`,
+                state: "TASK_RUNNING",
                 host: NEAR,
                 ports: [portOf(task), portOf(task)],
             })),

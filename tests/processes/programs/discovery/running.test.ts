@@ -48,7 +48,7 @@ describeWithHaproxy("a running HAProxy", () => {
             labels: { HAPROXY_GROUP: "external", HAPROXY_0_VHOST: "web", HAPROXY_0_PORT: "none", ...labels },
             portDefinitions: [{ port: 0 }],
             tasks: states.flatMap((state, index) =>
-                state === 0 ? [] : { id: `t${index}`, host: address, ports: [taskPorts[index]] },
+                state === 0 ? [] : { id: `t${index}`, state: "TASK_RUNNING", host: address, ports: [taskPorts[index]] },
             ),
             readinessCheckResults: states.map((state, index) => ({ taskId: `t${index}`, ready: state === 2 })),
         };

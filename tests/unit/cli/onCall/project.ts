@@ -81,6 +81,7 @@ export class FakeAgent extends HttpFake {
             const container = {
                 framework_id: { value: "id-marathon" },
                 executor_id: { value: WEB },
+                container_id: { value: "c1" },
                 resource_statistics: statistics,
             };
             return { get_containers: { containers: [container] } };

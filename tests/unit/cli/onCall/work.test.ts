@@ -2,7 +2,8 @@
 import { join } from "node:path";
 import { renderPage } from "../../../../cli/status/page";
 import { formatTable } from "../../../../cli/status/table";
-import { parseAppStatus } from "../../../../clients/marathon/status";
+import { summarizeApp } from "../../../../clients/marathon/status";
+import type { TaskSummary } from "../../../../clients/mesos/tasks";
 import type { JsonObject } from "../../../../common/json";
 import type { WorkStatus } from "../../../../operations/observe/status/model";
 import { problemsOf } from "../../../../operations/observe/status/problems";
@@ -16,6 +17,7 @@ import type { ReportedWork } from "../../../../site/workloads/work";
 import { workloads } from "../../../../site/workloads/workload";
 import "../../../../workloads";
 import { reportBuilds } from "../../../../workloads/builds/status";
+import { liveApp, liveJob } from "../../../fakes/completeAnswers";
 import { bigSite } from "../status/samples";
 
 const checked = { instances: 2, healthChecks: [{}], tasksRunning: 2 };
@@ -37,7 +39,7 @@ test.each<[JsonObject, string, string]>([
         "2 of 2 instances healthy, in a deployment whose tasks fail",
     ],
 ])("the app %j is %s", (app, state, text) => {
-    expect(describeInstances(parseAppStatus(app))).toMatchObject({ state, text });
+    expect(describeInstances(summarizeApp(liveApp(app)))).toMatchObject({ state, text });
 });
 
 const [early, late] = ["2026-11-25T03:23:34.713+0000", "2026-11-25T04:00:00.000+0000"];
@@ -54,7 +56,7 @@ test.each<[string | null, string | null, number, string, string]>([
             historySummary: { lastSuccessAt, lastFailureAt },
             activeRuns: Array.from({ length: runs }, () => ({})),
         };
-        expect(describeJob(job)).toEqual({ state, text });
+        expect(describeJob(liveJob(job))).toEqual({ state, text });
     },
 );
 
@@ -207,23 +209,24 @@ describe("in the status", () => {
 
 test("restarts are counted once for each instance, without updates, and are no problem", () => {
     const nowMs = Date.parse("2026-11-25T12:00:00Z");
-    const task = (owner: string, rest: string, state: string, hours = 1): JsonObject => ({
+    const task = (owner: string, rest: string, state: string, hours = 1): TaskSummary => ({
         id: `${owner}.instance-6f42aa48-e87a-11f1-8a14-92eacf6ffdfd.${rest}`,
         state: `TASK_${state}`,
-        statuses: [{ timestamp: nowMs / 1000 - hours * 3600 }],
+        agentId: "S0",
+        updatedMs: nowMs - hours * 3_600_000,
+        addresses: [],
     });
-    const framework = {
-        tasks: [task("web", "_app.4", "RUNNING"), task("duo", "a.2", "RUNNING")],
-        completed_tasks: [
-            task("web", "_app.1", "FAILED", 25),
-            task("web", "_app.2", "FINISHED", 3),
-            task("web", "_app.3", "KILLED", 2),
-            task("duo", "a.1", "FAILED"),
-            task("duo", "b.1", "KILLED"),
-            task("updated", "_app.1", "KILLED"),
-        ],
-    };
-    const work = Array.from(countRestarts(framework, nowMs), ([name, restarts]): WorkStatus => ({
+    const tasks = [
+        task("web", "_app.4", "RUNNING"),
+        task("duo", "a.2", "RUNNING"),
+        task("web", "_app.1", "FAILED", 25),
+        task("web", "_app.2", "FINISHED", 3),
+        task("web", "_app.3", "KILLED", 2),
+        task("duo", "a.1", "FAILED"),
+        task("duo", "b.1", "KILLED"),
+        task("updated", "_app.1", "KILLED"),
+    ];
+    const work = Array.from(countRestarts(tasks, nowMs), ([name, restarts]): WorkStatus => ({
         kind: "app",
         name,
         state: "ok",

@@ -4,6 +4,7 @@ import { listRoleShares } from "../../../../operations/observe/shares/roleShares
 import type { SiteStatus } from "../../../../operations/observe/status/model";
 import { listRoleCells } from "../../../../operations/observe/view/roles";
 import { findWaitingRuns } from "../../../../programs/sharing/waiting";
+import { liveJob } from "../../../fakes/completeAnswers";
 
 test("a role is listed if it uses something or waits, with its projects", () => {
     const roles = parseRoles({
@@ -13,7 +14,10 @@ test("a role is listed if it uses something or waits, with its projects", () => 
         { createdAt: "2030-01-01T01:00:00.000+0000", tasks: [] },
         { createdAt: "2030-01-01T00:00:00.000+0000", tasks: [{}] },
     ];
-    const waiting = findWaitingRuns([{ id: "nightly", run: { cpus: 20 }, activeRuns }, { id: "quiet" }], "builds");
+    const waiting = findWaitingRuns(
+        [{ id: "nightly", run: { cpus: 20 }, activeRuns }, { id: "quiet" }].map(liveJob),
+        "builds",
+    );
     const shares = [{ role: "mc", project: "production-a", cpus: 30, lostCoreSec: 0 }];
     const status: Partial<SiteStatus> = {
         at: "2030-01-01T01:00:40Z",

@@ -17,6 +17,7 @@ import { agentStatus } from "../../../../operations/observe/status/serviceStatus
 import { readBackups } from "../../../../operations/backup/status";
 import type { HostSpec, SitePlan } from "../../../../site";
 import { Authority } from "../../../fakes/authority";
+import { liveAgents } from "../../../fakes/completeAnswers";
 import { bigSite } from "./samples";
 import { servicesWith } from "../../../fakes/services";
 
@@ -62,6 +63,7 @@ const master =
     };
 
 const slave = (hostname: string, more: object = {}): object => ({
+    id: hostname,
     hostname,
     pid: "slave(1)@10.0.0.4:5051",
     active: true,
@@ -156,9 +158,7 @@ test.each<[object | undefined, object, string, string | undefined]>([
     [undefined, {}, "down", "not registered"],
 ])("an agent %#", (registered, declared, state, trouble) => {
     const agent = spec("w1", "a", { kind: "mesosAgent", pool: "p", hostname: "w1", port: 5051, ...declared });
-    const leader = { agents: registered === undefined ? [] : [registered], metrics: {} } as unknown as Parameters<
-        typeof agentStatus
-    >[1];
+    const leader = { agents: registered === undefined ? [] : liveAgents(registered), metrics: {} };
     const status = agentStatus(agent, leader);
     expect([status.state, status.trouble]).toEqual([state, trouble]);
 });

@@ -20,7 +20,8 @@ async function deploy(site: { givenUpSec?: number; endsSec?: number; healthy?: n
             ...{ instances: 2, running: 2 + old, healthy: healthy + old, unhealthy: 0, staged: 0 },
             newest: { running: 2, healthy },
             deployments: listDeployments(),
-            definition: { healthChecks: [{ protocol: "HTTP" }] },
+            definition: {},
+            app: { healthChecks: [{ protocol: "HTTP" }] },
         });
     };
     const client = {

@@ -23,7 +23,7 @@ test.each([
     }));
     const server = new AnsweringServer({
         "/v2/deployments": [],
-        "/v2/pods/pair::status": { spec, instances },
+        "/v2/pods/pair::status": { id: "/pair", spec, instances },
         "/v2/pods/pair::versions": [OLD, NEW],
         [`/v2/pods/pair::versions/${OLD}`]: { ...version, version: OLD, user, scaling: { instances: 1 } },
         [`/v2/pods/pair::versions/${NEW}`]: version,

@@ -1,6 +1,7 @@
-import { parseAppStatus } from "../../../../clients/marathon/status";
+import { summarizeApp } from "../../../../clients/marathon/status";
 import { healthResultsOf } from "../../../../clients/marathon/taskHealth";
 import type { JsonObject } from "../../../../common/json";
+import { liveApp } from "../../../fakes/completeAnswers";
 
 const inGrace = { alive: false, consecutiveFailures: 0 };
 const failedAt = (time: string): JsonObject => ({
@@ -11,7 +12,8 @@ const failedAt = (time: string): JsonObject => ({
 
 test("the success of an earlier task does not count", () => {
     const healthCheckResults = [{ alive: true, lastSuccess: "2027-01-01T09:59:00.000Z" }, inGrace];
-    expect(healthResultsOf({ stagedAt: "2027-01-01T10:00:00.000Z", healthCheckResults })).toEqual([]);
+    const { tasks } = liveApp({ tasks: [{ stagedAt: "2027-01-01T10:00:00.000Z", healthCheckResults }] });
+    expect(tasks?.map(healthResultsOf)).toEqual([[]]);
 });
 
 test.each([
@@ -26,6 +28,8 @@ test.each([
         healthCheckResults: [other, { alive: true }],
     };
     const healthChecks = Array.from({ length: checkCount }, () => ({ protocol: "HTTP" }));
-    const status = parseAppStatus({ healthChecks, tasks: [task], tasksRunning: 1, tasksHealthy: 0, tasksUnhealthy: 1 });
+    const status = summarizeApp(
+        liveApp({ healthChecks, tasks: [task], tasksRunning: 1, tasksHealthy: 0, tasksUnhealthy: 1 }),
+    );
     expect(status).toMatchObject({ healthy, unhealthy: 1 - healthy });
 });

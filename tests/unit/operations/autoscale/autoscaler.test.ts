@@ -1,5 +1,5 @@
 /** Rounds of the autoscaler over a simulated site. tests/openstack-long/elastic.test.ts has the real engine and cloud. */
-import { parseMesosState } from "../../../../clients/mesos/state";
+import { parseAgentList } from "../../../../clients/mesos/agentList";
 import type { OpenStack } from "../../../../clients/openstack/client";
 import type { RecordedResource } from "../../../../clients/pulumiState";
 import { Autoscaler } from "../../../../operations/autoscale/autoscaler";
@@ -11,7 +11,9 @@ import { createHolder } from "../../../../provider/lock/holder";
 import { SiteLocked } from "../../../../provider/lock/siteLock";
 import { planSite, type SitePlan } from "../../../../site";
 import { siteMark } from "../../../../site/plan/cloudNames";
+import { completeAnswer, liveQueue } from "../../../fakes/completeAnswers";
 import { connectOpenStack, createProject } from "../../../fakes/openstack";
+import { reservedScalar, volumeResource } from "../../../fakes/volumes";
 import { elasticSite } from "../../site/elasticSite";
 import type { Tree } from "../../site/sites";
 
@@ -52,7 +54,7 @@ class Simulation {
             observe: () =>
                 Promise.resolve({
                     mesos: this.readMesos(),
-                    waiting: findWaitingInstances({ queue: this.queue }),
+                    waiting: findWaitingInstances(liveQueue(this.queue)),
                     unread: this.unread,
                 }),
             closeAgents: (hosts: readonly string[]) => Promise.resolve(this.staysIdle || hosts.length === 0),
@@ -122,10 +124,12 @@ class Simulation {
                 ? []
                 : [{ id: hostname, hostname, active: true, resources: { cpus: 2, mem: 2048 }, ...agent }],
         );
-        return parseMesosState(
-            { slaves: { slaves }, roles: {}, frameworks: {}, schedule: {}, maintenance: {} },
-            () => "burst",
-        );
+        return {
+            ...parseAgentList(completeAnswer("/slaves", { slaves }), () => "burst"),
+            roles: [],
+            frameworks: [],
+            maintenance: [],
+        };
     }
 
     public enqueue(count: number, app: Tree = {}): this {
@@ -188,12 +192,12 @@ test("two pools do not grow for the same work", async () => {
 
 test.each<[what: string, agent: Tree, min: number]>([
     ["has a task", busy, 0],
-    ["has a reservation", { reserved_resources_full: { db: [{ reservations: [{ type: "DYNAMIC" }] }] } }, 0],
+    ["has a reservation", { reserved_resources_full: { db: [reservedScalar("cpus", 1)] } }, 0],
     [
         "has a volume on statically reserved disk",
         {
             reserved_resources_full: {
-                db: [{ reservations: [{ type: "STATIC" }], disk: { persistence: { id: "db" } } }],
+                db: [{ ...volumeResource("db", "marathon"), reservations: [{ type: "STATIC", role: "db" }] }],
             },
         },
         0,

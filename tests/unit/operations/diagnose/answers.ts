@@ -1,6 +1,10 @@
 /** Answers in the form in which Mesos 1.11, Marathon 1.11 and Metronome 0.6 give them. */
-import { type MesosAnswers, type MesosState, parseMesosState } from "../../../../clients/mesos/state";
+import { parseAgentList } from "../../../../clients/mesos/agentList";
+import { scheduleSchema } from "../../../../clients/mesos/maintenance";
+import { frameworkSchema } from "../../../../clients/mesos/operator";
+import { listMaintenance, type MesosState, parseRoles } from "../../../../clients/mesos/state";
 import type { JsonObject } from "../../../../common/json";
+import { completeAnswer } from "../../../fakes/completeAnswers";
 
 export const now = Date.parse("2026-12-19T12:00:00Z");
 
@@ -77,7 +81,7 @@ export interface ClusterOptions {
     readonly down?: readonly JsonObject[];
 }
 
-export const mesosAnswers = ({ slaves, roles, frameworks, windows, down }: ClusterOptions): MesosAnswers => ({
+export const mesosAnswers = ({ slaves, roles, frameworks, windows, down }: ClusterOptions) => ({
     slaves: { slaves: slaves ?? [], recovered_slaves: [] },
     roles: { roles: roles ?? [] },
     frameworks: { type: "GET_FRAMEWORKS", get_frameworks: { frameworks: frameworks ?? [] } },
@@ -85,8 +89,18 @@ export const mesosAnswers = ({ slaves, roles, frameworks, windows, down }: Clust
     maintenance: down === undefined ? {} : { down_machines: down },
 });
 
-export const cluster = (options: ClusterOptions): MesosState =>
-    parseMesosState(mesosAnswers(options), (hostname) => (hostname.startsWith("gpu") ? "gpus" : "batch"));
+export function cluster(options: ClusterOptions): MesosState {
+    const { slaves, roles, schedule } = mesosAnswers(options);
+    const down = options.down?.map(({ hostname }) => hostname as string) ?? [];
+    return {
+        ...parseAgentList(completeAnswer("/slaves", slaves), (hostname) =>
+            hostname.startsWith("gpu") ? "gpus" : "batch",
+        ),
+        roles: parseRoles(roles),
+        frameworks: frameworkSchema.array().parse(options.frameworks ?? []),
+        maintenance: listMaintenance(scheduleSchema.parse(schedule).windows, down),
+    };
+}
 
 /** A maintenance window in hours from now. */
 export const window = (hostname: string, startHours: number, hours?: number): JsonObject => ({

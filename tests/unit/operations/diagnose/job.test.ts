@@ -2,6 +2,7 @@
 import type { JsonObject } from "../../../../common/json";
 import { explainJob, type JobFacts } from "../../../../operations/diagnose/reasons/job";
 import { findCause, type TaskEnd } from "../../../../operations/diagnose/reasons/taskEnd";
+import { liveJob } from "../../../fakes/completeAnswers";
 import { cluster, now, slave } from "./answers";
 
 const failedRun = {
@@ -41,7 +42,7 @@ const job = (more: object = {}): JsonObject => ({
 
 const history = { lastSuccessAt: "2026-12-18T02:10:34.713+0000", failedFinishedRuns: [failedRun] };
 const ask = (definition: JsonObject, facts: Partial<JobFacts> = {}, mesos = cluster({ slaves: [slave("bm4")] })) =>
-    explainJob({ job: definition, role: "jobs", ends: new Map(), differences: [], ...facts }, mesos, now);
+    explainJob({ job: liveJob(definition), role: "jobs", ends: new Map(), differences: [], ...facts }, mesos, now);
 
 test("a job whose last run succeeded is as declared", () => {
     expect(ask(job())).toMatchObject({

@@ -1,11 +1,13 @@
 /** Why apps and pods of Marathon do not run. */
+import { deploymentSchema, parsePod } from "../../../../clients/marathon/answers";
+import { findQueueEntry, parseQueue } from "../../../../clients/marathon/queue";
 import type { MesosState } from "../../../../clients/mesos/state";
 import type { JsonObject } from "../../../../common/json";
 import { type Answer, exitStatusOf, formatAnswer } from "../../../../operations/diagnose/answer";
-import { findQueueEntry } from "../../../../operations/diagnose/launchQueue";
 import { readApp } from "../../../../operations/diagnose/reasons/app";
 import { readPod } from "../../../../operations/diagnose/reasons/pod";
 import { explainWorkload } from "../../../../operations/diagnose/reasons/appOrPod";
+import { liveApp } from "../../../fakes/completeAnswers";
 import { app, cluster, lastTaskFailure, now, queue, role, slave, task, unusedOffer, window } from "./answers";
 
 interface Question {
@@ -21,8 +23,12 @@ function ask(
     definition: JsonObject,
     { queue: waiting, mesos = idle, deployments = [], differences = [] }: Question = {},
 ): Answer {
-    const context = { deployments, queue: findQueueEntry(waiting, "/shop/web"), differences };
-    return explainWorkload(readApp(definition, context), mesos, now);
+    const context = {
+        deployments: deploymentSchema.array().parse(deployments),
+        queue: waiting && findQueueEntry(parseQueue(waiting), "/shop/web"),
+        differences,
+    };
+    return explainWorkload(readApp(liveApp(definition), context), mesos, now);
 }
 
 const codesOf = ({ reasons }: Answer): string[] => reasons.map(({ code }) => code);
@@ -144,9 +150,9 @@ test("without the masters, the refused offers alone tell the reason", () => {
     const context = {
         deployments: [],
         differences: [],
-        queue: findQueueEntry(queue(2, [unusedOffer("bm4", ["InsufficientCpus"])]), "/shop/web"),
+        queue: findQueueEntry(parseQueue(queue(2, [unusedOffer("bm4", ["InsufficientCpus"])])), "/shop/web"),
     };
-    const answer = explainWorkload(readApp(app(), context), undefined, now);
+    const answer = explainWorkload(readApp(liveApp(app()), context), undefined, now);
     expect(answer.reasons[0]?.text).toBe(
         "2 instances wait for an agent with 8 CPUs free. The best one, bm4, has 3.5 CPUs.",
     );
@@ -232,10 +238,10 @@ test("Marathon gets no offers while it is not connected to Mesos", () => {
     const context = {
         deployments: [],
         differences: [],
-        queue: findQueueEntry(queue(3, []), "/shop/web"),
+        queue: findQueueEntry(parseQueue(queue(3, [])), "/shop/web"),
         frameworkId: "f",
     };
-    expect(codesOf(explainWorkload(readApp(app(), context), idle, now))).toEqual(["disconnected"]);
+    expect(codesOf(explainWorkload(readApp(liveApp(app()), context), idle, now))).toEqual(["disconnected"]);
 });
 
 test("an app that is declared with no instances runs as declared", () => {
@@ -279,9 +285,9 @@ test("a pod: waiting, unhealthy and ended instances", () => {
         ],
     };
     const mesos = cluster({ slaves: [slave("bm1", { usedCpus: 12 })] });
-    const waiting = findQueueEntry(queue(1, [], { app: undefined, pod: { id: "/shop/web" } }), "/shop/web");
+    const waiting = findQueueEntry(parseQueue(queue(1, [], { app: undefined, pod: { id: "/shop/web" } })), "/shop/web");
     const context = { deployments: [], differences: [], queue: waiting };
-    const answer = explainWorkload(readPod(status, new Set([reference]), context), mesos, now);
+    const answer = explainWorkload(readPod(parsePod(status), new Set([reference]), context), mesos, now);
     expect(answer.summary).toBe("/shop/web runs 1 of 2 instances, 1 of them not healthy.");
     expect(answer.reasons.map(({ text }) => text)).toEqual([
         "1 instance waits for an agent with 8 CPUs free. The best one, bm1, has 4 CPUs.",
@@ -300,7 +306,7 @@ test("a volume that went with a former agent is told from one whose agent is onl
 
 test.each(["bm4", "bm5"])("no wipe is advised while %s lacks a disk, with a new agent or with none", (host) => {
     const definition = app({ instances: 1, tasks: [{ ...task(host), state: "TASK_UNREACHABLE" }] });
-    const workload = readApp(definition, { deployments: [], differences: [], queue: undefined });
+    const workload = readApp(liveApp(definition), { deployments: [], differences: [], queue: undefined });
     const instances = workload.instances.map((one) => ({ ...one, volumeAgentId: "former", missingMounts: ["/data"] }));
     expect(explainWorkload({ ...workload, instances }, idle, now).reasons).toMatchObject([
         { code: "mount", evidence: [`${host}: nothing is mounted on /data`] },

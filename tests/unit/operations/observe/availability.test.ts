@@ -1,10 +1,11 @@
 /** What `status` says of old data, of errors that pass the health checks, and of a lost zone. */
 import type { DiscoveryReport } from "../../../../clients/discoveryReport";
-import { parseAppStatus } from "../../../../clients/marathon/status";
+import { summarizeApp } from "../../../../clients/marathon/status";
 import type { SiteStatus } from "../../../../operations/observe/status/model";
 import { problemsOf } from "../../../../operations/observe/status/problems";
 import { readRecovery } from "../../../../operations/observe/status/recovery";
 import { describeInstances } from "../../../../operations/observe/work/states";
+import { liveAgents, liveApp } from "../../../fakes/completeAnswers";
 
 const errors = (count: number, total: number): DiscoveryReport => ({
     isOutdated: false,
@@ -29,9 +30,8 @@ test.each([
     ["100%", "replaced only 10 minutes after the election"],
 ])("a third of the agents is missing, with a limit of %s", async (limit, text) => {
     const flags = { recovery_agent_removal_limit: limit, agent_reregister_timeout: "10mins" };
-    const recovery = await readRecovery({ slaves: [{}, {}], recovered_slaves: [{ hostname: "a" }] }, () =>
-        Promise.resolve({ flags }),
-    );
+    const list = { agents: liveAgents({}, {}), awaited: [{ id: "S2", hostname: "a" }] };
+    const recovery = await readRecovery(list, { readPath: () => Promise.resolve({ flags }) });
     expect(recovery?.text).toContain(text);
 });
 
@@ -40,7 +40,7 @@ test.each([
     ["b", ""],
 ])("instances on a and %s", (second, remark) => {
     const tasks = ["a", second].map((host) => ({ host, state: "TASK_RUNNING" }));
-    expect(describeInstances(parseAppStatus({ instances: 2, tasksRunning: 2, tasks })).text).toBe(
+    expect(describeInstances(summarizeApp(liveApp({ instances: 2, tasksRunning: 2, tasks }))).text).toBe(
         `2 of 2 instances healthy${remark}`,
     );
 });

@@ -3,6 +3,7 @@ import type { SiteServers } from "../../../../operations/observe/servers";
 import { readOrphans } from "../../../../operations/observe/work/orphans";
 import { checkOrphanedVolumes } from "../../../../provider/resources/marathonVolumes";
 import { createAgent, FakeMesos } from "../../../fakes/mesos/mesos";
+import { scalar } from "../../../fakes/mesos/resources";
 import { forgetConsents, giveConsents } from "../../../support/consents";
 
 afterEach(forgetConsents);
@@ -17,8 +18,9 @@ interface Cluster {
 
 function mastersOf({ frameworks, volumes, failing }: Cluster): SiteServers["masters"] {
     const resources = volumes.map((value) => ({
+        ...scalar("disk", 10),
         disk: { persistence: { id: `db#data#${value}` } },
-        reservations: [{ labels: { labels: [{ key: "marathon_framework_id", value }] } }],
+        reservations: [{ type: "DYNAMIC", role: "db", labels: { labels: [{ key: "marathon_framework_id", value }] } }],
     }));
     const mesos = new FakeMesos({ a1: createAgent("S1", { resources }) });
     mesos.frameworks = Object.entries(frameworks).map(([id, isConnected]) => ({ id, name: "marathon", isConnected }));
@@ -52,7 +54,7 @@ test.each<[string, Partial<Cluster>, boolean, RegExp]>([
     ["cannot be checked", { failing: "GET_AGENTS" }, false, /^warning: .*HTTP 500 ?$/],
 ])("a new database %s", async (_, cluster, confirmed, expected) => {
     if (confirmed) giveConsents("test:empty:/db");
-    const client = { getFacts: () => Promise.resolve({}), readPath: () => Promise.resolve({ frameworkId: "new" }) };
+    const client = { getFacts: () => Promise.resolve({}), readInfo: () => Promise.resolve({ frameworkId: "new" }) };
     const lines: string[] = [];
     const failures = await checkOrphanedVolumes(
         client as unknown as MarathonClient,

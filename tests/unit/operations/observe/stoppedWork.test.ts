@@ -11,7 +11,7 @@ jest.mock("../../../../clients/http/group", () => ({
     },
 }));
 
-const answer = () => Promise.resolve({});
+const answer = () => Promise.resolve({ slaves: [] });
 const silence = () => Promise.reject(new HostUnreachableError("bm1", "preflight", "No route to host"));
 
 test.each([

@@ -11,6 +11,7 @@ import type { RescueContext } from "../../../../operations/rescue/site";
 import type { RegistryFacts } from "../../../../operations/rescue/manifest";
 import { completeSite, findMissingSettings } from "../../../../operations/restore/verify";
 import type { UpRequest } from "../../../../stack/deploy/deployment";
+import { liveApp } from "../../../fakes/completeAnswers";
 import { createAgent, FakeMesos } from "../../../fakes/mesos/mesos";
 import { Steps } from "../../../support/steps";
 
@@ -39,7 +40,7 @@ function missAgents(...hosts: string[]): void {
 }
 
 const marathon = {
-    http: { requestJson: jest.fn() },
+    listApps: jest.fn(),
     getDetailedStatus: jest.fn(),
     startDeployment: (...[, , path, body]: Parameters<MarathonClient["startDeployment"]>) =>
         steps.take(`${path} ${JSON.stringify(body)}`),
@@ -75,10 +76,7 @@ function createContext(): RescueContext {
 }
 
 const reportApp = (tasksRunning: number) =>
-    marathon.http.requestJson.mockResolvedValue({
-        status: 200,
-        body: { apps: [{ id: "/web", instances: 1, tasksRunning, tasksUnhealthy: 0 }] },
-    });
+    marathon.listApps.mockResolvedValue([liveApp({ id: "/web", tasksRunning })]);
 
 beforeEach(() => {
     [steps, mesos] = [new Steps(), new FakeMesos({ a1: createAgent("S1") })];

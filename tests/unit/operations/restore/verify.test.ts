@@ -1,4 +1,6 @@
+import { HttpError } from "../../../../clients/http/group";
 import { waitForApps } from "../../../../operations/restore/verify";
+import { liveApp } from "../../../fakes/completeAnswers";
 
 /** @param alive the result of its health check, if there is one */
 const task = (slaveId: string, alive?: boolean, state = "TASK_RUNNING") => ({
@@ -21,9 +23,9 @@ const withoutChecks = (...tasks: ReturnType<typeof task>[]) => ({ ...web(...task
 
 /** Marathon lists these states of one app in turn. A further request fails the test. */
 const answerInTurn = (...apps: object[]) => ({
-    requestJson() {
+    listApps() {
         expect(apps).not.toEqual([]);
-        return Promise.resolve({ status: 200, body: { apps: [apps.shift()] }, headers: {} });
+        return Promise.resolve(apps.splice(0, 1).map(liveApp));
     },
 });
 
@@ -41,8 +43,8 @@ test("only the named apps can be problems", async () => {
 });
 
 test("a Marathon that refuses to list its apps is a problem", async () => {
-    const requestJson = () => Promise.resolve({ status: 401, body: "Unauthorized", headers: {} });
-    const { problems } = await waitForApps({ requestJson }, 0);
+    const listApps = () => Promise.reject(new HttpError(401, "Unauthorized", "refused"));
+    const { problems } = await waitForApps({ listApps }, 0);
     expect(problems).toEqual(["Marathon does not list its apps: HTTP 401"]);
 });
 

@@ -42,16 +42,6 @@ let nodes: Map<string, Buffer>;
 let steps: Steps;
 let keeper: VolumeKeeper;
 
-function describeAgents(): object {
-    const slaves = mesos.describeState().slaves.map((agent) => ({
-        ...agent,
-        active: mesos.agents[agent.hostname]?.isConnected,
-        deactivated: mesos.agents[agent.hostname]?.isDeactivated,
-        unreserved_resources_full: mesos.agents[agent.hostname]?.resources.filter((one) => !("reservations" in one)),
-    }));
-    return { slaves };
-}
-
 beforeEach(async () => {
     const resources = ["cpus", "mem", "disk"].map((name) => scalar(name, 1024));
     mesos = new FakeMesos(Object.fromEntries(hostnames.map((name) => [name, createAgent(name, { resources })])));
@@ -67,7 +57,7 @@ beforeEach(async () => {
             else putNode(nodes, path, data);
     });
     jest.mocked(connectToMasters).mockResolvedValue({
-        readPath: () => Promise.resolve(describeAgents()),
+        readPath: () => Promise.resolve(mesos.describeState()),
         callOperatorApi: (type: string, body: object) =>
             steps.take(type).then(() => mesos.connect().callOperatorApi(type, body)),
     } as unknown as HttpMesosClient);

@@ -177,8 +177,8 @@ test("a port of another program is left out; the app is still served by its host
 });
 
 test("an answer without apps is an error", () => {
-    expect(() => parseServices({ message: "no leader" })).toThrow("has no apps");
-    expect(() => parseServices("<html>")).toThrow("has no apps");
+    expect(() => parseServices({ message: "no leader" })).toThrow("cannot read Marathon's apps");
+    expect(() => parseServices("<html>")).toThrow("cannot read Marathon's apps");
 });
 
 test.each([

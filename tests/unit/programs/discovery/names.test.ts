@@ -53,7 +53,7 @@ const namedPorts = [{ name: "port1" }, { name: "http" }];
 test.each([{ portDefinitions: namedPorts }, { container: { portMappings: namedPorts } }])(
     "ports have records by name: %j",
     (ports) => {
-        const tasks = [{ id: "t", host: "10.0.0.4", ports: [31000, 31001] }];
+        const tasks = [{ id: "t", state: "TASK_RUNNING", host: "10.0.0.4", ports: [31000, 31001] }];
         const { services } = buildNames(
             parseServices({ apps: [{ id: "/shop/web", tasks, ...ports }] }),
             undefined,

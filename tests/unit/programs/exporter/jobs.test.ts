@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { JobWatch } from "../../../../programs/exporter/jobs";
+import { completeAnswer } from "../../../fakes/completeAnswers";
 
 const at = (time: string): string => `2027-01-01T${time}.000+0000`;
 
@@ -12,7 +13,7 @@ function readOverdue(watch: JobWatch, now: string, next: string, start: string, 
         schedules: [{ cron: "0 * * * *", enabled: true, nextRunAt: at(next), ...schedule }],
         activeRuns: [{ createdAt: at(start) }],
     };
-    return watch.listSamples([job], Date.parse(at(now)))[1]?.value;
+    return watch.listSamples(completeAnswer("/v1/jobs", [job]), Date.parse(at(now)))[1]?.value;
 }
 
 test("a run is overdue until another starts, also after a restart of the exporter", () => {

@@ -49,7 +49,7 @@ test("the role of a member is a label; a member without a quorum is an error", (
 });
 
 test("tasks of an app serve if they are healthy, or just running without health checks", () => {
-    const base = { instances: 3, tasksRunning: 3, tasksHealthy: 1 };
+    const base = { version: "1", instances: 3, tasksRunning: 3, tasksHealthy: 1, tasksUnhealthy: 0 };
     const serving = (apps: object[]) =>
         appSamples({ apps }).flatMap(({ name, value, labels }) =>
             name === "marathon_app_tasks_serving" ? [[labels?.["app"], value]] : [],
@@ -63,5 +63,5 @@ test("tasks of an app serve if they are healthy, or just running without health 
         ["/plain", 3],
         ["/checked", 1],
     ]);
-    expect(() => appSamples({ message: "no leader" })).toThrow("the answer has no apps");
+    expect(() => appSamples({ message: "no leader" })).toThrow("cannot read Marathon's apps");
 });

@@ -9,6 +9,7 @@ import { createExporter } from "../../../../programs/exporter/main";
 import type { Sample } from "../../../../programs/exporter/metrics";
 import { probeTarget } from "../../../../programs/exporter/probe";
 import { Authority } from "../../../fakes/authority";
+import { completeAnswer } from "../../../fakes/completeAnswers";
 
 const HOST = "127.0.0.1";
 const dir = mkdtempSync(join(tmpdir(), "probe-"));
@@ -29,7 +30,7 @@ test("Mesos is probed with the monitor's login; a refusal and a missing server a
     const server = createServer((request, response) => {
         seen.push(request.headers.authorization);
         response.writeHead(status, { "Content-Type": "application/json" });
-        response.end(JSON.stringify({ "master/elected": 1 }));
+        response.end(JSON.stringify({ "master/elected": 1, roles: [] }));
     });
     const port = await listening(server);
     const target = {
@@ -58,7 +59,8 @@ test("Mesos is probed by TLS, or in plain text while TLS is only offered; the ex
     writeFileSync(otherFile, other.ca);
     const { key, certificate: cert } = site.sign([`IP:${HOST}`]);
     [site, other].forEach((authority) => authority.remove());
-    const answer = (_: unknown, response: { end(text: string): void }) => response.end('{"master/elected":1}');
+    const answer = (_: unknown, response: { end(text: string): void }) =>
+        response.end('{"master/elected":1,"roles":[]}');
     const [secure, plain] = [createTlsServer({ key, cert }, answer), createServer(answer)];
     const ports = [await listening(secure), await listening(plain)];
     const probe = async (index: number, mode: "offered" | "required", file = caFile) => {
@@ -91,7 +93,7 @@ test("Marathon by HTTPS: the leader's apps, and the expiry of its certificate ev
             JSON.stringify(
                 request.url === "/v2/leader"
                     ? { leader: `${HOST}:${port}` }
-                    : { apps: [{ id: "/a", instances: 2, tasksRunning: 1 }] },
+                    : completeAnswer("/v2/apps", { apps: [{ id: "/a", instances: 2, tasksRunning: 1 }] }),
             ),
         );
     });

@@ -6,6 +6,7 @@ import type { Occupant } from "../../../../programs/sharing/room";
 import { Surveyor } from "../../../../programs/sharing/survey";
 import type { Waiting } from "../../../../programs/sharing/waiting";
 import type { Notice } from "../../../../programs/sharing/yielding";
+import { liveJob } from "../../../fakes/completeAnswers";
 import { countRuns } from "../../../support/searches";
 import { role, Site, size, work } from "./samples";
 
@@ -356,7 +357,15 @@ test("a survey does not take silence, or hidden roles, for an empty answer", asy
 
 test("a run whose image is still being pulled does not wait for room", async () => {
     const activeRuns = ["20300101010000abcde", "20300101010000fghij"].map((id) => ({ id, tasks: [] }));
-    const tasks = [{ id: "nightly_20300101010000abcde.0123abcd-0123-4567-89ab-0123456789ab" }];
-    const waiting = await findUnplacedRuns([{ id: "nightly", activeRuns }], "builds", () => Promise.resolve({ tasks }));
+    const tasks = [
+        {
+            id: "nightly_20300101010000abcde.0123abcd-0123-4567-89ab-0123456789ab",
+            state: "TASK_STAGING",
+            slave_id: "S0",
+        },
+    ];
+    const waiting = await findUnplacedRuns([liveJob({ id: "nightly", activeRuns })], "builds", () =>
+        Promise.resolve({ tasks }),
+    );
     expect(waiting).toMatchObject([{ name: "job nightly", count: 1 }]);
 });
