@@ -2,6 +2,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseStack } from "../../../../site/load";
+import { parseSite } from "../../../../site/validate";
+import { listNeeds } from "../../../../site/workloads/workload";
 import { readConfig } from "../../../../workloads/dds/program/settings";
 import { changed, faultsOf, planOf, textOf, type Tree } from "../../site/sites";
 
@@ -66,4 +68,12 @@ test("accepts two agents on a host if each has its own message queues", () => {
     expect(codes({ "pools online isolation": isolation, [`${one} agentsPerHost`]: 2, [`${one} agents`]: 40 })).toEqual(
         [],
     );
+});
+
+test("a declared session lacks the agents that do not run, and a standby knows of none", () => {
+    const site = parseSite(example());
+    const framework = site && listNeeds(site, "frameworks").find(({ kind }) => kind === "dds");
+    const sessions = ["reconstruction", "r-1"].map((name) => ({ name, agents: { wanted: 16, running: 10 } }));
+    expect(framework?.listMissingTasks({ sessions })).toMatchObject([{ name: "DDS session reconstruction", count: 6 }]);
+    expect(framework?.listMissingTasks({})).toEqual([]);
 });
