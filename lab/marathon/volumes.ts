@@ -1,6 +1,5 @@
 /** Persistent volumes as in Marathon 1.11: an instance reserves its resources on one agent, and from then on runs only there. */
 import { randomUUID } from "node:crypto";
-import { asObject, asString } from "../../common/json";
 import {
     asVolume,
     createVolumes,
@@ -48,7 +47,7 @@ export const isVolume = ({ disk }: Resource): boolean => disk?.persistence !== u
 const labelOf = ({ reservations }: Resource, name: string): string | undefined =>
     reservations?.at(-1)?.labels?.labels.find(({ key }) => key === name)?.value;
 
-const diskTypeOf = ({ disk }: Resource): string => asString(asObject(disk?.source)["type"]) || "ROOT";
+const diskTypeOf = ({ disk }: Resource): string => disk?.source?.type ?? "ROOT";
 
 /** Takes what a new instance will reserve, including the disk for its volumes. Disks of their own come last, in the order of the volumes. */
 export function takeReservable(spec: Spec, offered: readonly Resource[], request: ResourceRequest): TakenResources {

@@ -1,7 +1,8 @@
 /** Where clients reach the ports of a task. It depends on the network of its app. */
 import type { MarathonTask } from "../../clients/marathon/answers";
 import { portMappingsOf } from "../../definitions/balancer/ports";
-import { asNumber, asObject, type JsonObject, objectsIn } from "../../common/json";
+import type { JsonObject } from "../../common/json";
+import { parseApp } from "../../definitions/marathon/parsed";
 
 /** A task's addresses and ports. A balancer saves them to a file, so fields keep their names. */
 export interface Endpoints {
@@ -20,11 +21,11 @@ export const addressOfPort = ({ address, portAddresses }: Endpoints, index: numb
 type Mode = "host" | "bridge" | "container";
 
 /** Marathon before 1.5 has `container.docker.network` and `ipAddress` instead of `networks`. */
-function networkMode({ networks, ipAddress, container }: JsonObject): Mode {
-    const [{ mode } = {}] = objectsIn(networks);
-    const { network } = asObject(asObject(container)["docker"]);
+function networkMode(app: JsonObject): Mode {
+    const { networks, ipAddress, container } = parseApp(app);
+    const [mode, network] = [networks?.[0]?.mode, container?.docker?.network];
     if (mode === "container/bridge" || network === "BRIDGE") return "bridge";
-    const hasOwnAddress = network === "USER" || (ipAddress !== undefined && ipAddress !== null);
+    const hasOwnAddress = network === "USER" || ipAddress !== undefined;
     return mode === "container" || (mode === undefined && hasOwnAddress) ? "container" : "host";
 }
 
@@ -50,9 +51,9 @@ export function readEndpoints(
     if (mode !== "container") return { address, ports: hostPorts };
     // Marathon reports host ports only for mappings that have one.
     const remaining = [...hostPorts];
-    const targets = portMappingsOf(app).map(({ hostPort, containerPort }) => {
-        if (typeof hostPort === "number") return { address: agent, port: remaining.shift() ?? 0 };
-        return { address, port: ownAddress === "" ? 0 : asNumber(containerPort) };
+    const targets = portMappingsOf(app).map(({ hostPort, containerPort = 0 }) => {
+        if (hostPort !== undefined) return { address: agent, port: remaining.shift() ?? 0 };
+        return { address, port: ownAddress === "" ? 0 : containerPort };
     });
     const ports = targets.map((target) => (isAddress(target.address) ? target.port : 0));
     return targets.some((target) => target.address !== address)

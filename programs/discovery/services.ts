@@ -4,7 +4,8 @@ import { parseAnswer } from "../../clients/answer";
 import { appFields, isCurrentVersion, type MarathonTask, withDefinition } from "../../clients/marathon/answers";
 import { type LabelledApp, portMappingsOf, readLabelledApp } from "../../definitions/balancer/ports";
 import { healthResultsOf } from "../../clients/marathon/taskHealth";
-import { asString, type JsonObject, objectsIn } from "../../common/json";
+import type { JsonObject } from "../../common/json";
+import { parseApp } from "../../definitions/marathon/parsed";
 import { type Endpoints, readEndpoints } from "./endpoints";
 
 export interface Task extends Endpoints {
@@ -111,9 +112,7 @@ function readTasks(
 
 function readPortNames(app: JsonObject): string[] | undefined {
     const mappings = portMappingsOf(app);
-    const names = (mappings.length > 0 ? mappings : objectsIn(app["portDefinitions"])).map(({ name }) =>
-        asString(name),
-    );
+    const names = (mappings.length > 0 ? mappings : (parseApp(app).portDefinitions ?? [])).map(({ name = "" }) => name);
     return names.some(Boolean) ? names : undefined;
 }
 

@@ -1,15 +1,9 @@
 /** The few settings of a group itself. Its apps, pods and subgroups are never touched: the document that is sent does not name them. */
+import * as z from "zod";
+import { listOf, parseAnswer } from "../../clients/answer";
 import { absoluteId } from "../../definitions/marathon";
 import { UserError } from "../../common/errors";
-import {
-    type JsonObject,
-    asObject,
-    asString,
-    objectsIn,
-    omitKeys,
-    omitUndefined,
-    formatValue,
-} from "../../common/json";
+import { type JsonObject, asString, omitKeys, omitUndefined } from "../../common/json";
 import type { Properties } from "../wire";
 import { type MarathonDependencies, parseServer, SERVER_PROPERTIES, type ServerInputs } from "./marathonServer";
 import { type CheckFailure, checkThat, type Context, diffProperties, type ResourceType } from "./resource";
@@ -39,10 +33,23 @@ const nameDependencies = (groupId: string, { dependencies }: JsonObject): string
         .sort()
         .join();
 
+const membersSchema = z.object({
+    id: z.string(),
+    apps: listOf(z.object({ id: z.string() })),
+    pods: listOf(z.object({ id: z.string() })),
+    get groups() {
+        return z.array(membersSchema).optional();
+    },
+});
+
+type Members = z.output<typeof membersSchema>;
+
+const parseMembers = (group: JsonObject): Members => parseAnswer(membersSchema, group, "Marathon's group");
+
 /** Ids of all apps and pods in a group and below it. */
-const listWorkloads = (group: JsonObject): string[] => [
-    ...[...objectsIn(group["apps"]), ...objectsIn(group["pods"])].map(({ id }) => formatValue(id)),
-    ...objectsIn(group["groups"]).flatMap(listWorkloads),
+const listMembers = ({ apps, pods, groups = [] }: Members): string[] => [
+    ...[...apps, ...pods].map(({ id }) => id),
+    ...groups.flatMap(listMembers),
 ];
 
 export function marathonGroupType(dependencies: MarathonDependencies): ResourceType {
@@ -50,7 +57,8 @@ export function marathonGroupType(dependencies: MarathonDependencies): ResourceT
     async function findUndeclared({ server, groupId }: Inputs, declared: readonly unknown[]): Promise<string[]> {
         const { client } = dependencies.connectMarathon(server);
         if ((await client.getFacts()) === undefined) return [];
-        return listWorkloads(asObject(await client.getGroup(groupId))).filter((id) => !declared.includes(id));
+        const group = await client.getGroup(groupId);
+        return group === undefined ? [] : listMembers(parseMembers(group)).filter((id) => !declared.includes(id));
     }
 
     async function applySettings(
@@ -124,9 +132,10 @@ export function marathonGroupType(dependencies: MarathonDependencies): ResourceT
             const { client, watch } = dependencies.connectMarathon(parseServer(properties["server"]));
             const group = await client.getGroup(id);
             if (group === undefined) return;
-            const members = ["apps", "pods", "groups"].flatMap((key) => objectsIn(group[key]));
+            const { apps, pods, groups = [] } = parseMembers(group);
+            const members = [...apps, ...pods, ...groups];
             if (members.length > 0) {
-                const ids = members.map((member) => formatValue(member["id"])).join(", ");
+                const ids = members.map((member) => member.id).join(", ");
                 context.log("warning", `${id}: not deleted, because it is not empty: ${ids}`);
                 return;
             }

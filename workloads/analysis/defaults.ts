@@ -1,15 +1,15 @@
 /** JupyterLabs that are deployed without TLS. */
 import { BACKEND_TLS, portLabel } from "../../definitions/balancer/labels";
 import type { RecordedResource } from "../../clients/pulumiState";
-import { asObject } from "../../common/json";
+import { parseApp } from "../../definitions/marathon/parsed";
 import { isWork, recordedDefinition, recordedId } from "../../site/deployed/state";
 import type { ChangedDefault, Upgrade } from "../../site/upgrade/changedDefault";
 import { notebookAppId } from "./analysts";
 
 function isNotebookWithout(label: string, resource: RecordedResource): boolean {
     if (!isWork(resource) || !recordedId(resource).startsWith(notebookAppId(""))) return false;
-    const { env, labels } = recordedDefinition(resource);
-    return "MESOS_DASK_USER" in asObject(env) && !(portLabel(0, label) in asObject(labels));
+    const { env = {}, labels = {} } = parseApp(recordedDefinition(resource));
+    return "MESOS_DASK_USER" in env && !(portLabel(0, label) in labels);
 }
 
 const RESTART = "restart the JupyterLabs, which ends their kernels";

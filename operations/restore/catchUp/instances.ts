@@ -4,7 +4,8 @@ import { APP_CONTAINER, parseTaskId, reservationLabels } from "../../../clients/
 import type { InstanceRecord } from "../../../clients/marathon/storage/instances";
 import { type FoundVolume, type Inventory, isActive, type TaskDescription } from "../../../clients/mesos/inventory";
 import { groupBy } from "../../../common/groupBy";
-import { asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
+import { asString, type JsonObject } from "../../../common/json";
+import { parseApp } from "../../../definitions/marathon/parsed";
 
 export interface FoundInstance extends Omit<InstanceRecord, "version" | "goal"> {
     /** Empty for an instance that only the backup knows. */
@@ -63,7 +64,7 @@ export function findInstances(inventories: readonly Inventory[], frameworkId: st
 
 /** Marathon derives the ids of an instance's next tasks from those of its last ones, which the agent may have forgotten. */
 function listEndedTasks({ id, tasks }: FoundInstance, definition: JsonObject): TaskDescription[] {
-    const containers = objectsIn(definition["containers"]).map(({ name }) => asString(name));
+    const containers = (parseApp(definition).containers ?? []).flatMap(({ name }) => name ?? []);
     const since = tasks[0]?.since ?? asString(definition["version"]);
     return (containers.length > 0 ? containers : [APP_CONTAINER]).map((name) => ({
         id: `${id}.${name}.${Math.max(1, lastAttempt(tasks))}`,
@@ -75,10 +76,10 @@ function listEndedTasks({ id, tasks }: FoundInstance, definition: JsonObject): T
 }
 
 /** Marathon fails on a task whose ports do not match the port mappings of its app, which may be of another version. */
-function fitPorts(task: TaskDescription, { container }: JsonObject): TaskDescription {
-    const mappings = objectsIn(asObject(container)["portMappings"]);
+function fitPorts(task: TaskDescription, definition: JsonObject): TaskDescription {
+    const mappings = parseApp(definition).container?.portMappings ?? [];
     if (mappings.length === 0) return task;
-    const forwarded = mappings.filter(({ hostPort }) => typeof hostPort === "number");
+    const forwarded = mappings.filter(({ hostPort }) => hostPort !== undefined);
     return { ...task, ports: forwarded.map((_, index) => task.ports[index] ?? 0) };
 }
 

@@ -21,7 +21,6 @@ import {
     takeResources,
 } from "../../../clients/scheduler";
 import { UserError } from "../../../common/errors";
-import { asObject, asString } from "../../../common/json";
 
 /** An active agent of the site. */
 export interface Candidate {
@@ -59,10 +58,9 @@ function listPorts(definition: App): number[] {
 
 /** @returns undefined for the disk of the work directory */
 export function describeDisk({ disk, scalar }: Resource): Disk | undefined {
-    const source = asObject(disk?.source);
-    const type = asString(source["type"]).toLowerCase();
+    const type = disk?.source?.type?.toLowerCase();
     if (type !== "mount" && type !== "path") return undefined;
-    return { type, path: asString(asObject(source[type])["root"]), sizeMiB: scalar?.value ?? 0 };
+    return { type, path: disk?.source?.[type]?.root ?? "", sizeMiB: scalar?.value ?? 0 };
 }
 
 function takeOwnDisk(free: readonly Resource[], demand: DiskDemand): Resource | undefined {
