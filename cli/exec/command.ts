@@ -1,15 +1,20 @@
 /** `pulumi-mesos exec`: a shell or a command in a task's container. */
 import { isatty } from "node:tty";
+import type { MesosTask } from "../../clients/mesos/tasks";
 import { WITHOUT_TERMINAL } from "../../clients/ssh/arguments";
 import { formatForLogin, markCommand } from "../../clients/ssh/command";
+import { pythonCommand } from "../../clients/ssh/python";
 import { asRoot, loginArguments } from "../../clients/ssh/ssh";
 import { UsageError, UserError } from "../../common/errors";
+import { quoteForShell } from "../../common/formats/shell";
 import { connectServers, findHost, openSite } from "../../operations/observe/connect";
 import { describeTask } from "../../operations/observe/logs/taskLogs";
 import { type Selection, selectTasks } from "../../operations/observe/tasks/selectTasks";
 import { type SiteTask, TaskReader } from "../../operations/observe/tasks/siteTasks";
+import program from "../../programs/exec/mesos_exec.py";
+import { dockerAccess } from "../../site/plan/dockerAccess";
+import type { PoolConfig } from "../../site/schema";
 import { runSession } from "../sshSession";
-import { formatHostCommand } from "./hostCommand";
 import type { ExecOptions } from "./verb";
 
 const containerNameOf = ({ owner, shortId }: SiteTask): string | undefined =>
@@ -31,6 +36,25 @@ export function chooseTask({ subject, tasks }: Pick<Selection, "subject" | "task
     if (task !== undefined) return task;
     const reason = names.length === 0 ? "is not a pod" : `runs only ${names.join(", ")}`;
     throw new UsageError(`--container is "${container ?? ""}", but ${title} ${reason}`);
+}
+
+/** Through Python, so that sudo needs to allow nothing else. */
+const RUN_PROGRAM = "import os, sys; os.execvp(sys.argv[1], sys.argv[1:])";
+
+/** The names are those of docker.hpp and mesos/paths.hpp in src/slave/containerizer of Mesos. */
+export function formatHostCommand(
+    { containerId = "", nestedContainerId, isDocker }: MesosTask,
+    { runtimeDir, flags }: Pick<PoolConfig, "runtimeDir" | "flags">,
+    command: readonly string[],
+    hasTerminal: boolean,
+): string {
+    const { program: docker, socket } = dockerAccess(flags);
+    const options = hasTerminal ? ["-it", "-e", "TERM"] : ["-i"];
+    const nested = nestedContainerId === undefined ? "" : `/containers/${nestedContainerId}`;
+    const words = isDocker
+        ? [RUN_PROGRAM, docker, "-H", `unix://${socket}`, "exec", ...options, `mesos-${containerId}`]
+        : [program, `${runtimeDir}/containers/${containerId}${nested}/pid`];
+    return [pythonCommand, "-ISc", ...[...words, ...command].map((word) => quoteForShell(word))].join(" ");
 }
 
 /** @returns the exit status */

@@ -10,7 +10,6 @@ import { type SiteTask, TaskReader } from "../../operations/observe/tasks/siteTa
 import { listServices } from "../../site/plan/services";
 import { warnOfUnusedOptions } from "../commandLine";
 import { pauseUnlessAborted, watchInterruption } from "../interruption";
-import { POLL_MS, print, type Request, tell } from "./request";
 import type { LogsOptions } from "./verb";
 
 /** Listing all tasks costs the master more than reading a file costs an agent. */
@@ -21,6 +20,19 @@ function parseLines(text = "100"): number {
     if (!/^\d{1,9}$/.test(text)) throw new UsageError(`--lines is "${text}": a whole number or "all" is allowed`);
     return Number(text);
 }
+
+export interface Request {
+    readonly lines: number;
+    readonly follow: boolean;
+    readonly stderr: boolean;
+    readonly json: boolean;
+    readonly signal: AbortSignal;
+}
+
+const POLL_MS = 1000;
+
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+const tell = (line: string): void => void process.stderr.write(`${line}\n`);
 
 async function showJournal(
     site: OpenSite,

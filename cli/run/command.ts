@@ -1,19 +1,21 @@
 /** `pulumi-mesos run`: starts a job now, or controls a campaign. */
+import { NEW_RUN, type RunEntry } from "../../clients/batch/runs";
+import type { Action } from "../../clients/batch/types";
 import type { OutputStream } from "../../clients/mesos/agent";
 import type { MetronomeClient } from "../../clients/metronome/client";
 import { UsageError } from "../../common/errors";
+import { asString } from "../../common/json";
 import { type Batch, matchBatches, orBatch, requireBatch } from "../../operations/observe/batches";
 import { connectServers, type OpenSite, openSite } from "../../operations/observe/connect";
 import { findWorkToChange } from "../../operations/observe/listTargets";
 import { describeTask, TaskLogs } from "../../operations/observe/logs/taskLogs";
+import type { SiteServers } from "../../operations/observe/servers";
 import { TaskReader } from "../../operations/observe/tasks/siteTasks";
 import { formatTaskState } from "../../operations/observe/tasks/taskList";
 import { followRun, type RunResult } from "../../operations/work/followRun";
 import { listReportedWork } from "../../site/workloads/workload";
-import { watchInterruption } from "../interruption";
-import { cancelJob } from "./cancelJob";
-import { controlBatch } from "./controlBatch";
-import { formatRuns } from "./formatRuns";
+import { warnOfUnusedOptions } from "../commandLine";
+import { pauseUnlessAborted, watchInterruption } from "../interruption";
 import type { RunOptions } from "./verb";
 
 interface Refusal {
@@ -110,6 +112,89 @@ async function runJob(site: OpenSite, name: string, { wait, force, json }: RunOp
 
 const hasJob = async (site: OpenSite, name: string): Promise<boolean> =>
     site.site.metronome !== undefined && (await (await connectServers(site)).listJobs()).includes(name);
+
+/**
+ * `pulumi-mesos run JOB --cancel`: ends a job's active runs, also those whose host is lost.
+ * @returns the exit status
+ */
+async function cancelJob(servers: SiteServers, name: string, { task, json }: RunOptions): Promise<number> {
+    const { name: job } = await findWorkToChange(servers, name, ["job"]);
+    const { metronome } = servers.withPatience();
+    const active = ((await metronome?.listRuns(job)) ?? []).map(({ id }) => id);
+    if (task !== undefined && !active.includes(task))
+        throw new UsageError(`${job} has no active run "${task}"; it has ${active.join(", ") || "none"}`);
+    const runs = task === undefined ? active : [task];
+    for (const run of runs) await metronome?.stopRun(job, run);
+    const lines = runs.map((run) => `Run ${run} of ${job} was stopped.`);
+    const text = lines.join("\n") || `Job ${job} has no active run.`;
+    process.stdout.write(`${json ? JSON.stringify({ version: 1, job, stopped: runs }, undefined, 2) : text}\n`);
+    return 0;
+}
+
+function formatRun({ id, isCurrent, state, began, commands, image, release }: RunEntry): string {
+    const details = [
+        ...(commands?.map(({ stage, command }) => `${stage}: ${command.trimEnd()}`) ?? [
+            "its commands were not recorded",
+        ]),
+        ...(release === undefined ? [] : [`release: ${release}`]),
+        ...(image === undefined ? [] : [`image: ${image}`]),
+    ];
+    const title = `${id}  ${began.slice(0, 16).replace("T", " ")} UTC  ${state}${isCurrent ? ", current" : ""}`;
+    return [title, ...details].join("\n").replaceAll("\n", "\n    ");
+}
+
+/** `pulumi-mesos run --list`: the runs of a batch. */
+export async function formatRuns({ kind, name, url, client }: Batch, isJson: boolean): Promise<string> {
+    const runs = await client.listRuns();
+    const hint =
+        runs.length === 0 ? `The ${kind} ${name} has not begun a run.` : `Their tasks and files are at ${url}runs/.`;
+    return isJson
+        ? JSON.stringify({ version: 1, kind, name, runs }, undefined, 2)
+        : [...runs.map(formatRun), hint].join("\n");
+}
+
+const POLL_MS = 2000;
+
+async function chooseActions({ client }: Batch, options: RunOptions): Promise<(Action | typeof NEW_RUN)[]> {
+    if (options.newRun) return [NEW_RUN];
+    const asked = (["pause", "cancel", "verify"] as const).filter((action) => options[action]);
+    if (asked.length > 0) return asked;
+    const { state } = await client.readStatus();
+    const isStopped = state === "paused" || state === "cancelled";
+    return isStopped && options.task === undefined ? ["retry", "resume"] : ["retry"];
+}
+
+/** @returns its last state */
+async function waitForEnd({ kind, name, client, describe }: Batch): Promise<string> {
+    const signal = watchInterruption();
+    let told = "";
+    for (;;) {
+        const status = await client.readStatus();
+        const state = asString(status["state"]);
+        const { text } = describe(status);
+        if (text !== told) process.stderr.write(`${kind} ${name}: ${text}\n`);
+        told = text;
+        if (!["checking", "running"].includes(state) || !(await pauseUnlessAborted(POLL_MS, signal))) return state;
+    }
+}
+
+/**
+ * `pulumi-mesos run` for a batch.
+ * @returns the exit status
+ */
+async function controlBatch(batch: Batch, options: RunOptions): Promise<number> {
+    const { kind, name, client } = batch;
+    const { force, task, wait, json } = options;
+    warnOfUnusedOptions({ force }, `on a ${kind}`);
+    const answers = [];
+    for (const action of await chooseActions(batch, options)) answers.push(await client.act(action, task));
+    const isAccepted = answers.every((answer) => answer.isAccepted);
+    const message = answers.map(({ text }) => text.trim()).join(" ");
+    if (!json) process.stdout.write(`${message}\n`);
+    const state = wait && isAccepted ? await waitForEnd(batch) : asString((await client.readStatus())["state"]);
+    if (json) process.stdout.write(`${JSON.stringify({ version: 1, kind, name, state, message }, undefined, 2)}\n`);
+    return isAccepted && (!wait || state === "passed") ? 0 : 1;
+}
 
 /** @returns the exit status */
 export async function runNow(name: string, options: RunOptions): Promise<number> {

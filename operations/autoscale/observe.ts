@@ -1,9 +1,10 @@
 /** Reads a site's agents and queues. */
+import type { MesosState, RoleState } from "../../clients/mesos/state";
 import type { Resources } from "../../definitions/marathon/demand";
 import type { RegisteredAgent } from "../../clients/mesos/agentList";
 import { HttpMesosClient } from "../../clients/mesos/client";
-import type { MesosState } from "../../clients/mesos/state";
 import { firstLine } from "../../common/errors";
+import { quotaRoleOf } from "../../definitions/mesos/roles";
 import { applyGpuPolicy, findWaitingInstances, findWaitingRuns, type Waiting } from "../../programs/sharing/waiting";
 import type { PoolCloud } from "../../provider/functions/poolCloud";
 import type { PoolPlan, SitePlan } from "../../site";
@@ -18,12 +19,12 @@ import { serviceKinds } from "../../site/serviceKinds";
 import type { DeclaredFramework } from "../../site/workloads/needs";
 import { listNeeds, listParts } from "../../site/workloads/workload";
 import type { StackLocation } from "../../stack/location";
+import { resourceKinds } from "../observe/amounts";
 import { connectServers, openSite } from "../observe/connect";
 import { readLeaderStatus } from "../observe/shares/frameworks";
 import type { SiteServers } from "../observe/servers";
 import { readTaskQueue } from "../observe/shares/taskQueues";
 import type { Slot } from "./decide";
-import { limitToRoleQuotas } from "./demand";
 import type { RecordedState } from "./engine";
 import { agentResource } from "./guard";
 
@@ -85,6 +86,30 @@ export function listSlots(
         if (service.drained !== true || state === "lost") return [{ host, capacity, state }];
         return state === "absent" ? [] : [{ host, capacity, state: "drained" }];
     });
+}
+
+/**
+ * Leaves out tasks beyond the quota of their role: Mesos would not offer them a new agent. The tasks of `a/b` use up the quota of `a`, but
+ * Mesos does not hold them to it.
+ */
+export function limitToRoleQuotas(waiting: readonly Waiting[], roles: readonly RoleState[]): Waiting[] {
+    const quotas = new Map(roles.map(({ name, limits, consumed }) => [name, { limits, used: { ...consumed } }]));
+    const limited = waiting.map((work) => {
+        const { demand } = work;
+        const quota = quotas.get(quotaRoleOf(demand.role));
+        if (quota === undefined) return work;
+        const { limits, used } = quota;
+        const room = resourceKinds
+            .filter(({ key }) => demand[key] > 0)
+            .map(({ key, field }) =>
+                Math.floor(((limits[field] ?? Infinity) - (used[field] ?? 0)) / demand[key] + 1e-9),
+            );
+        const isLimited = work.keepsParentQuota === true || quotas.get(demand.role) === quota;
+        const count = isLimited ? Math.max(0, Math.min(work.count, ...room)) : work.count;
+        for (const { key, field } of resourceKinds) used[field] = (used[field] ?? 0) + count * demand[key];
+        return { ...work, count };
+    });
+    return limited.filter(({ count }) => count > 0);
 }
 
 export class SiteObserver {

@@ -7,19 +7,19 @@ import {
     type LeaderDetector,
     MastersList,
     readCredential,
+    readSecretFile,
     type Scheduler,
     SubscriptionEnded,
     ZooKeeperIdStore,
     ZooKeeperMasters,
 } from "../../clients/scheduler";
-import { parseZooKeeperAddress } from "../../clients/zookeeper/address";
+import { type Digest, parseZooKeeperAddress } from "../../clients/zookeeper/address";
 import { LeaderWatch, standForElection } from "../../clients/zookeeper/election";
 import { ZooKeeperSession } from "../../clients/zookeeper/session";
 import type { FrameworkParts } from "./framework";
 import { type FrameworkStatus, standbyStatus } from "./frameworkStatus";
 import { type KeyValueStore, ZooKeeperStore } from "./keyValueStore";
 import { exitWith, logLine, messageOf, VERSION } from "./process";
-import { readZooKeeperDigest } from "./secrets";
 import { BadConfiguration, type FrameworkConfig } from "./settings";
 
 /** After an instance was killed, another one leads when this time has passed. */
@@ -92,6 +92,19 @@ async function joinElection(session: ZooKeeperSession, path: string, address: st
         });
     });
     return { leaderAddress: () => leader, elected };
+}
+
+/**
+ * Reads `user:password` for ZooKeeper.
+ * @throws {Error} when other users may read the file, or it has another form
+ */
+export function readZooKeeperDigest(file: string): Digest {
+    const text = readSecretFile(file, "ZooKeeper's user and password").replace(/\r?\n$/, "");
+    const colon = text.indexOf(":");
+    if (colon < 1 || colon === text.length - 1) {
+        throw new Error(`${file}: must contain user:password for ZooKeeper`);
+    }
+    return { user: text.slice(0, colon), password: text.slice(colon + 1) };
 }
 
 /** Waits until this instance leads, then runs the framework until the process is told to end. */

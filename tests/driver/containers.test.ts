@@ -3,7 +3,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { formatHostCommand } from "../../cli/exec/hostCommand";
+import { formatHostCommand } from "../../cli/exec/command";
 import { AgentClient } from "../../clients/mesos/agent";
 import { requestMesos } from "../../clients/mesos/request";
 import { type MesosTask, readFrameworkTasks } from "../../clients/mesos/tasks";

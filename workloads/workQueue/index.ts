@@ -5,15 +5,15 @@ import { type Placement, readOnly } from "../../site/ports";
 import { dropped } from "../../site/rehearsal/fieldClass";
 import type { SiteConfig } from "../../site/schema";
 import { placeFramework } from "../../site/workloads/frameworkHosts";
-import type { Needs } from "../../site/workloads/needs";
+import type { Needs, Prerequisite } from "../../site/workloads/needs";
+import { listPoolHosts, requirePath } from "../../site/workloads/prerequisites";
 import type { Parts, Workload } from "../../site/workloads/workload";
 import { withAgentFiles } from "./agentFiles";
-import { withCctoolsWorkers } from "./cctools";
+import { cctoolsPackage, cctoolsProgram, withCctoolsWorkers } from "./cctools";
 import { checkWorkQueue } from "./checks";
 import { withHostCache } from "./hostCache";
 import { listAllowedUsers, withOwnWorkers } from "./ownWorkers";
 import { planWorkQueue, type WorkQueueConfig, workQueueSecrets } from "./plan";
-import { listCctoolsPrerequisites } from "./prerequisites";
 import { takesTurns } from "./program/settings";
 import { workQueueFields } from "./schema";
 import { listMissingWorkers } from "./status";
@@ -39,6 +39,24 @@ function placeCatalogs({ catalog: { hosts, port } }: WorkQueueConfig): Placement
             ],
         },
     ];
+}
+
+const SECTION = "workloads.workQueue";
+
+/** What Work Queue needs on hosts when CCTools does not come from the system's packages. */
+function listCctoolsPrerequisites(site: SiteConfig, config: WorkQueueConfig): Prerequisite[] {
+    const { cctools, worker, container, catalog, passwordFileOnAgents } = config;
+    const agents = listPoolHosts(site, config.pools);
+    const all: Prerequisite[] = [];
+    if (cctools !== undefined)
+        all.push(requirePath(`${SECTION}.cctools`, cctoolsProgram(cctools, "catalog_server"), catalog.hosts ?? []));
+    if (container === undefined && worker.startsWith("/")) {
+        const program = requirePath(`${SECTION}.${cctools === undefined ? "worker" : "cctools"}`, worker, agents);
+        all.push(worker.startsWith("/usr/bin/") ? { ...program, keyword: cctoolsPackage } : program);
+    }
+    if (passwordFileOnAgents !== undefined)
+        all.push(requirePath(`${SECTION}.passwordFileOnAgents`, passwordFileOnAgents, agents));
+    return all;
 }
 
 function listNeeds(site: SiteConfig): Partial<Needs> {

@@ -5,12 +5,11 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
-import { RECEIVED_CHANNEL } from "../../../clients/http/request";
-import { requestText } from "../../../clients/http/request";
+import { RECEIVED_CHANNEL, requestText } from "../../../clients/http/request";
 import { HttpMesosClient } from "../../../clients/mesos/client";
 import { requestMesos } from "../../../clients/mesos/request";
 import { probePort } from "../../../clients/ssh/dial";
-import { createClassifier } from "../../../clients/ssh/configPatterns";
+import { createClassifier } from "../../../clients/ssh/userConfig";
 
 const address = "127.0.0.1";
 const answerMs = 1000;

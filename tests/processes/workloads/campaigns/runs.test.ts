@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, realpathSync, renameSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
-import { formatRuns } from "../../../../cli/run/formatRuns";
+import { formatRuns } from "../../../../cli/run/command";
 import { BatchClient } from "../../../../clients/batch/client";
 import type { Batch } from "../../../../operations/observe/batches";
 import { type CampaignBed, campaignTest, production, TOKEN, waitFor } from "../../../support/campaignBed";

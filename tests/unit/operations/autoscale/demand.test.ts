@@ -1,4 +1,4 @@
-import { limitToRoleQuotas } from "../../../../operations/autoscale/demand";
+import { limitToRoleQuotas } from "../../../../operations/autoscale/observe";
 import { findWaitingInstances, findWaitingRuns } from "../../../../programs/sharing/waiting";
 import { liveJob, liveQueue } from "../../../fakes/completeAnswers";
 

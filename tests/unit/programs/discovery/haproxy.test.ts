@@ -1,5 +1,5 @@
 import { listBoundPorts, renderHaproxy } from "../../../../programs/discovery/haproxy";
-import { adaptToVersion } from "../../../../programs/discovery/haproxyVersion";
+import { adaptToVersion } from "../../../../programs/discovery/balancer";
 import { parseServices, type Service } from "../../../../programs/discovery/services";
 import type { BalancerSettings } from "../../../../programs/discovery/settings";
 

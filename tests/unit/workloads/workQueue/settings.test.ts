@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TaskDescription } from "../../../../programs/service/framework";
-import { readZooKeeperDigest } from "../../../../programs/service/secrets";
+import { readZooKeeperDigest } from "../../../../programs/service/run";
 import { BadConfiguration } from "../../../../programs/service/settings";
 import { NOTICE_SETTINGS } from "../../../../programs/sharing/notices";
 import { readPassword } from "../../../../workloads/workQueue/program/main";
