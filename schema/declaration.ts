@@ -2018,9 +2018,11 @@ export type SiteDeclaration = {
                 publicUrl?: string | undefined;
                 /** File on the store's host with further certificate authorities for the API of GitHub or GitLab. */
                 caFile?: string | undefined;
+                /** Path in ZooKeeper at which the store keeps its verdicts and decisions. @default "/mesos-builds" */
+                zkPath?: string | undefined;
                 /** Number of runs of each build whose results and logs are kept. Allowed: 1 or more. @default 50 */
                 keepRuns?: number | undefined;
-                /** Number of published runs of each build whose packages are kept. Packages that only older runs use are deleted. Default: all are kept. Allowed: 1 or more. */
+                /** Number of published runs of each build whose packages are kept. Packages that only older runs use are deleted. Default: all, until less than `freeMiB` is free; then the oldest runs go, but the newest 5 of each build stay. Allowed: 1 or more. */
                 keepReleases?: number | undefined;
                 /** Disk space that must stay free; MiB. Below this, nothing is published, and a new store is refused. Allowed: 0 or more. @default 10000 */
                 freeMiB?: number | undefined;
@@ -2029,8 +2031,10 @@ export type SiteDeclaration = {
             };
             /** Copies of the sources' git repositories: on the store's host, and from there on each builder. */
             mirror?: {
-                /** Git repositories, including the recipes', by the name of their package in lower case. Builders read them only from the mirror, whichever URL the recipe has. */
+                /** Git repositories, including the recipes', by the name of their package in lower case. Builders read them only from the mirror. A build fails if its recipe has another URL, unless `replaces` names that. */
                 sources?: Record<string, string> | undefined;
+                /** By the name of a source, the other URLs in recipes for which it stands. Default: none. */
+                replaces?: Record<string, Array<string>> | undefined;
                 /** Whether the store also keeps the sources that builders find in the recipes. Otherwise, each builder fetches its own copies. @default true */
                 automatic?: boolean | undefined;
                 /** Interval at which the repositories are fetched, in seconds. Allowed: 1 or more. @default 600 */
@@ -2042,6 +2046,8 @@ export type SiteDeclaration = {
             } | undefined;
             /** Groups at the issuer of `pages.login` (docs/logins.md) whose members may accept, withdraw, promote and retry releases on the store's page. Default: none; the token works either way. */
             releaseManagers?: Array<string> | undefined;
+            /** Networks that may read the packages, logs and delivered files of a private store. A store is private once it has read a source that needs a login, or if this is set. Default: none. */
+            readers?: Array<string> | undefined;
             /** Other stores of aliBuild, from which packages are copied instead of compiled. Default: none. */
             publicStores?: Array<string> | undefined;
             /** Builders by name. */
@@ -2191,7 +2197,7 @@ export type SiteDeclaration = {
                     formats: Array<"rpm" | "deb">;
                     /** First part of all package names. The packages are installed below `/opt/NAME`. */
                     name: string;
-                    /** File on the host with a secret OpenPGP key without a passphrase. This stack does not create it. Default: nothing is signed. */
+                    /** File on the host with a secret OpenPGP key without a passphrase. This stack does not create it. Default: the delivery creates a key, `state/signing.key` in its `dir`. */
                     signingKeyFile?: string | undefined;
                 } | undefined;
                 /** Also deliver the releases' candidates (`pulumi-mesos build` with options), but never as `latest`. @default false */
@@ -2202,6 +2208,8 @@ export type SiteDeclaration = {
                 everySec?: number | undefined;
                 /** No package is unpacked while less is free in `dir`; MiB. Allowed: 0 or more. @default 10000 */
                 freeMiB?: number | undefined;
+                /** Networks that may read its files, if they are private or this is set. Default: the `readers` of the builds. */
+                readers?: Array<string> | undefined;
                 /** System user. With `cvmfs`, set it to the repository's owner. Default: `mesos-delivery`. */
                 user?: string | undefined;
                 /** Folder for tarballs, packages and temporary files. Default: `/var/lib/mesos-delivery/NAME`. */

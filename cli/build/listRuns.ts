@@ -4,11 +4,6 @@ import { type Authorship, isNegative, isOfInterest, type PublishedRun } from "..
 import { isHigher, isPrerelease } from "../../clients/releases/versions";
 import { alignColumns } from "../../common/wording";
 
-/** An older store has only the runs. */
-export type Listing = Partial<Pick<BuildLedger, "build" | "tags" | "failedTags" | "hold">> & {
-    readonly runs: readonly PublishedRun[];
-};
-
 const formatAction = (outcome: string, { by, reason }: Authorship): string =>
     `${outcome} by ${by}${reason && `: ${reason}`}`;
 
@@ -64,7 +59,7 @@ export function formatRuns(newestFirst: readonly PublishedRun[]): string {
 }
 
 /** A line for each failed or withdrawn tag that has no run. */
-function listTags({ build, runs, tags = [], failedTags = [] }: Listing): string[] {
+function listTags({ build, runs, tags, failedTags }: BuildLedger): string[] {
     const withdrawn = tags.flatMap(({ tag, withdrawal }) =>
         withdrawal === undefined || runs.some((run) => run.tag === tag)
             ? []
@@ -77,7 +72,7 @@ function listTags({ build, runs, tags = [], failedTags = [] }: Listing): string[
     return [...withdrawn, ...failed];
 }
 
-export function formatListings(listings: readonly Listing[]): string {
+export function formatListings(listings: readonly BuildLedger[]): string {
     const hold = listings[0]?.hold;
     const notes = [...listings.flatMap(listTags), ...(hold === undefined ? [] : [`This may be outdated: ${hold}.`])];
     const table = formatRuns(listings.flatMap(({ runs }) => runs.filter(isOfInterest)));

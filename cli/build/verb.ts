@@ -45,7 +45,7 @@ A VERSION is a followed tag, or the whole name of a run.`,
         .addOption(modeOption("--withdraw <VERSION>", "remove it from latest and from all deliveries, for good"))
         .addOption(modeOption("--promote <VERSION>", "make it the latest, even if it is lower or a prerelease"))
         .addOption(modeOption("--retry <VERSION>", "build it if the store does not have it, or else validate it again"))
-        .addOption(modeOption("--resume", "let a new or restored store go on without the parts that do not answer"))
+        .addOption(modeOption("--resume", "let a store go on that holds its releases after a loss or a restore"))
         .addOption(modeOption("--stop", "stop the runs that wait or are under way"))
         .option("--reason <TEXT>", "the reason for a decision; everybody who sees the store's page can read it");
 

@@ -3,12 +3,25 @@ import { firstLine, UsageError, UserError } from "../../common/errors";
 import { requestText, toSecureUrl } from "../http/request";
 import type { Route } from "../ssh/connection";
 import type { BuildLedger } from "./ledger";
-import type { Authorship, PublishedRun, ReleaseAction } from "./types";
+import type { Authorship, ReleaseAction } from "./types";
 
 const SILENCE_MS = 20_000;
 
 /** A run's name, or a tag of a build. */
 export type Subject = { readonly run: string } | { readonly build: string; readonly tag: string };
+
+export interface StoreAnswer {
+    /** `unconfirmed`: the store could not save it in ZooKeeper. */
+    readonly outcome: "confirmed" | "refused" | "unconfirmed";
+    /** The store's sentences about it. */
+    readonly text: string;
+}
+
+const OUTCOMES: Readonly<Record<number, StoreAnswer["outcome"]>> = {
+    200: "confirmed",
+    409: "refused",
+    503: "unconfirmed",
+};
 
 export class ReleasesClient {
     /**
@@ -32,55 +45,36 @@ export class ReleasesClient {
         }
     }
 
-    private async read<T>(path: string): Promise<T | undefined> {
-        const { status, text } = await this.request("GET", `releases/${path}`);
-        if (status === 404) return undefined;
+    public async readLedger(build: string): Promise<BuildLedger> {
+        const { status, text } = await this.request("GET", `releases/${encodeURIComponent(build)}/ledger.json`);
         if (status !== 200) throw new UserError(`the build store at ${this.url} answers HTTP ${status}`);
-        return JSON.parse(text) as T;
+        return JSON.parse(text) as BuildLedger;
     }
 
-    /** @returns the newest first */
-    public async listRuns(build: string): Promise<PublishedRun[]> {
-        const runs = await this.read<PublishedRun[]>(`${encodeURIComponent(build)}.json`);
-        if (runs !== undefined) return runs;
-        throw new UserError(`the build store at ${this.url} is too old for this\n  fix: run \`pulumi-mesos up\` first`);
-    }
-
-    /** @returns undefined from a store up to version 1.3 */
-    public readLedger(build: string): Promise<BuildLedger | undefined> {
-        return this.read(`${encodeURIComponent(build)}/ledger.json`);
-    }
-
-    private async post(
-        path: string,
-        parameters: Record<string, string>,
-        token: string,
-    ): Promise<{ isAccepted: boolean; text: string }> {
+    private async post(path: string, parameters: Record<string, string>, token: string): Promise<StoreAnswer> {
         const query = new URLSearchParams(parameters).toString();
         const { status, text } = await this.request("POST", `releases/${path}?${query}`, {
             Authorization: `Bearer ${token}`,
         });
-        if (status === 200 || status === 409) return { isAccepted: status === 200, text };
+        const outcome = OUTCOMES[status];
+        if (outcome !== undefined) return { outcome, text };
         if (status === 401)
             throw new UserError("the build store refuses the stack's token\n  fix: run `pulumi-mesos up --refresh`");
         throw status === 404 ? new UsageError(text) : new UserError(`the build store answers HTTP ${status}: ${text}`);
     }
 
-    /**
-     * @returns whether the action applies, and the store's sentences about it
-     * @throws {UsageError} if the store does not know the subject
-     */
+    /** @throws {UsageError} if the store does not know the subject */
     public decide(
         subject: Subject,
         { kind, by, reason }: Omit<Authorship, "at"> & { readonly kind: ReleaseAction },
         token: string,
-    ): Promise<{ isAccepted: boolean; text: string }> {
+    ): Promise<StoreAnswer> {
         if ("run" in subject) return this.post(`${encodeURIComponent(subject.run)}/${kind}`, { by, reason }, token);
         return this.post(`${encodeURIComponent(subject.build)}/${kind}`, { by, reason, tag: subject.tag }, token);
     }
 
-    /** Ends a hold of the chain. @returns the store's sentences */
-    public async resume(by: string, token: string): Promise<string> {
-        return (await this.post("resume", { by }, token)).text;
+    /** Ends a hold of the chain. */
+    public resume(by: string, token: string): Promise<StoreAnswer> {
+        return this.post("resume", { by }, token);
     }
 }

@@ -1,7 +1,4 @@
-/**
- * A build's ledger as it is stored and exchanged. The store writes it; its deliveries and campaigns keep copies, from which a store that has
- * lost its folder, or was restored, learns what it has forgotten.
- */
+/** A build's ledger, as the store keeps it in its folder and in ZooKeeper, and as it serves it. */
 import * as z from "zod";
 import {
     DECISIONS,
@@ -18,10 +15,16 @@ const nameSchema = z.string().regex(/^[A-Za-z0-9][\w.+-]*$/);
 const authorshipSchema = z.object({ by: z.string(), reason: z.string(), at: z.number() });
 const decisionSchema = z.object({ kind: z.enum(DECISIONS), ...authorshipSchema.shape });
 
+/** An entry must fit into a node of ZooKeeper. */
+const MAX_VERDICT_CHARS = 2000;
+
 export const verdictSchema = z.object({
     state: z.enum(VERDICT_STATES),
     /** Earlier versions have stored the last line of a failed task in it. */
-    text: z.string().transform(hideLine).optional(),
+    text: z
+        .string()
+        .transform((text) => hideLine(text).slice(0, MAX_VERDICT_CHARS))
+        .optional(),
     reference: z.string().optional(),
     url: z.string().optional(),
     round: z.int().optional(),
@@ -57,28 +60,26 @@ export const entrySchema = z.object({
 
 export type Entry = Readonly<z.output<typeof entrySchema>>;
 
-export const tagRecordsSchema = z.array(
-    z.object({ tag: z.string(), withdrawal: decisionSchema.optional(), failedRun: z.string().optional() }),
-);
-
-export const copySchema = z.object({
-    build: nameSchema,
-    /** The store's digest of this state; empty if the copy has more than the store had. */
-    digest: z.string(),
-    runs: z.array(entrySchema).readonly(),
-    tags: tagRecordsSchema.readonly(),
+export const tagRecordSchema = z.object({
+    tag: z.string(),
+    withdrawal: decisionSchema.optional(),
+    failedRun: z.string().optional(),
 });
 
-export type LedgerCopy = z.output<typeof copySchema>;
-
 /** Served as `/releases/BUILD/ledger.json`. */
-export interface BuildLedger extends LedgerCopy {
+export interface BuildLedger {
+    readonly build: string;
+    /** Changes with the runs and tags. A delivery of version 1.4 outside the site needs it. */
+    readonly digest: string;
+    readonly tags: readonly TagRecord[];
     /** Newest first, including those whose packages are gone. */
     readonly runs: readonly (PublishedRun & Entry)[];
     /** The latest run, and then those that it has replaced. */
     readonly succession: readonly string[];
     /** The tags that could not be built, and are not withdrawn. */
     readonly failedTags: readonly TagRecord[];
+    /** Only named readers may have its packages. */
+    readonly isPrivate?: boolean;
     /** Why the store does not trust its own ledger yet. */
     readonly hold?: string | undefined;
 }

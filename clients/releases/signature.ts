@@ -12,6 +12,24 @@ const SILENCE_MS = 20_000;
 const sign = (keyFile: string, ...parts: readonly string[]): Buffer =>
     createHmac("sha256", readFileSync(keyFile, "utf8").trim()).update(JSON.stringify(parts)).digest();
 
+/** Lets a request read one path of a private store or delivery. It opens nothing else, so it may travel in plain text. */
+export const TICKET_HEADER = "x-ticket";
+
+/** @param keyFile of the delivery that reads the store, or that serves the path */
+export const createTicket = (keyFile: string, path: string): string => sign(keyFile, "read", path).toString("hex");
+
+export function isTicket(given: string, keyFile: string, path: string): boolean {
+    return (
+        /^[0-9a-f]{64}$/.test(given) && timingSafeEqual(Buffer.from(given), Buffer.from(createTicket(keyFile, path)))
+    );
+}
+
+/** Hides a ticket from all who lack a campaign's key. A second call reveals it. */
+export function maskTicket(ticket: string, keyFile: string, path: string): string {
+    const mask = sign(keyFile, "mask", path);
+    return Buffer.from(Buffer.from(ticket, "hex").map((byte, index) => byte ^ (mask[index] ?? 0))).toString("hex");
+}
+
 export interface Exchange {
     /** What the answer is, such as "verdicts". */
     readonly subject: string;
@@ -26,16 +44,6 @@ export function formatSigned(value: unknown, { subject, keyFile }: Exchange, que
     return JSON.stringify({ signature: sign(keyFile, subject, challenge, text).toString("hex"), text });
 }
 
-/** Something answers at the address, but not as the part that was asked. */
-export class UnprovenAnswer extends Error {
-    public constructor(
-        public readonly status: number,
-        text: string,
-    ) {
-        super(text);
-    }
-}
-
 export async function fetchSigned(
     url: string,
     { subject, keyFile }: Exchange,
@@ -45,14 +53,13 @@ export async function fetchSigned(
     const query = new URLSearchParams(keyFile === undefined ? parameters : { ...parameters, challenge }).toString();
     const { response, text } = await requestText(query === "" ? url : `${url}?${query}`, { headers: {} }, SILENCE_MS);
     const { statusCode = 0 } = response;
-    if (statusCode !== 200) throw new UnprovenAnswer(statusCode, `it answers HTTP ${statusCode}`);
+    if (statusCode !== 200) throw new Error(`it answers HTTP ${statusCode}`);
     if (keyFile === undefined) return JSON.parse(text);
     const envelope = asObject(text.startsWith("{") ? JSON.parse(text) : undefined);
     const [signed, given] = [asString(envelope["text"]), Buffer.from(asString(envelope["signature"]), "hex")];
     const expected = sign(keyFile, subject, challenge, signed);
     if (given.length === expected.length && timingSafeEqual(given, expected)) return JSON.parse(signed);
-    throw new UnprovenAnswer(
-        statusCode,
+    throw new Error(
         "the answer lacks its signature, so another program has the port, or `up` has not reached both hosts",
     );
 }

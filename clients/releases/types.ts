@@ -42,6 +42,10 @@ export interface Delivered {
     readonly state: string;
     /** Where the run is, or why it is not there. */
     readonly detail: string;
+    /** Of a delivered tarball. */
+    readonly sha256?: string | undefined;
+    /** For a private tarball, masked with the key of the campaign that has asked. */
+    readonly ticket?: string | undefined;
     /** Address of the delivery's page. */
     readonly url: string;
     /** Users get it here as `latest`. @default false */

@@ -31,10 +31,11 @@ export interface ZooKeeperClient {
     shareOwnership(subtree: ZooKeeperSubtree, owners: readonly [Credential, Credential]): Promise<number>;
     /**
      * Moves the permissions that a user has with any password to the current one.
+     * @param formerOwners logins that may own the nodes now
      * @returns the number of changed nodes
-     * @throws {ZooKeeperError} when a node does not accept this password
+     * @throws {ZooKeeperError} when a node accepts none of these passwords
      */
-    takeOwnership(subtree: ZooKeeperSubtree, owner: Credential): Promise<number>;
+    takeOwnership(subtree: ZooKeeperSubtree, owner: Credential, formerOwners?: readonly Credential[]): Promise<number>;
     /** Whether the node and its ancestors accept no other password of their owner, or the node does not exist. */
     isSoleOwner(subtree: ZooKeeperSubtree, owner: Credential): Promise<boolean>;
 }
@@ -154,7 +155,8 @@ export const zookeeperClient: ZooKeeperClient = {
             if (await session.nodeExists(path)) await removeSubtree(session, path);
         }),
     shareOwnership: (subtree, owners) => changeOwners(subtree, owners, (acl) => sharedAcl(acl, owners.map(toDigest))),
-    takeOwnership: (subtree, owner) => changeOwners(subtree, [owner], (acl) => soleOwnerAcl(acl, toDigest(owner))),
+    takeOwnership: (subtree, owner, formerOwners = []) =>
+        changeOwners(subtree, [owner, ...formerOwners], (acl) => soleOwnerAcl(acl, toDigest(owner))),
     isSoleOwner: ({ servers, route, path }, owner) =>
         withSession(sessionOptionsVia(servers, route), [owner], (session) =>
             hasSoleOwner(session, path, toDigest(owner)),

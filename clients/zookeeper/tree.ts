@@ -5,6 +5,9 @@ import type { ZooKeeperSession } from "./session";
 /** The data of nodes by their paths. */
 export type NodeTree = ReadonlyMap<string, Buffer>;
 
+/** A workload's node has this child while nothing is missing below it. A restore of ZooKeeper deletes it. */
+export const COMPLETE_NODE = "complete";
+
 /** Reads all descendants of a node; none if it does not exist. */
 export async function readTree(session: ZooKeeperSession, path: string): Promise<NodeTree> {
     const tree = new Map<string, Buffer>();

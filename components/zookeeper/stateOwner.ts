@@ -12,6 +12,7 @@ import { scopedName } from "../shared/scope";
  * @param members servers of the service; the plugin reaches ZooKeeper like the first of them
  * @param site what all services share
  * @param opts `parent`, and all servers in `dependsOn`: a former password loses access only after every server has the new one
+ * @param deletesNodes for a service that does not delete them itself when it is removed
  */
 export function createStateOwner(
     name: string,
@@ -19,13 +20,14 @@ export function createStateOwner(
     members: readonly HostSpec[],
     site: SiteContext,
     opts: { parent: pulumi.Resource; dependsOn: pulumi.Resource[] },
-): void {
+    deletesNodes?: true,
+): pulumi.Resource | undefined {
     const [first] = members;
-    if (first === undefined) return;
+    if (first === undefined) return undefined;
     const owner = { principal: user, secret: site.secrets.value(secret) };
-    new ZooKeeperOwner(
+    return new ZooKeeperOwner(
         scopedName(opts.parent, name),
-        { servers, path, owner, connection: hostConnection(first, site) },
+        { servers, path, owner, connection: hostConnection(first, site), deletesNodes },
         opts,
     );
 }

@@ -4,16 +4,18 @@
  */
 import { randomBytes } from "node:crypto";
 import { digestId, soleOwnerAcl } from "../../clients/zookeeper/acl";
-import { sessionOptionsVia, type ZooKeeperClient, zookeeperClient } from "../../clients/zookeeper/client";
+import { sessionOptionsVia, withSession, type ZooKeeperClient, zookeeperClient } from "../../clients/zookeeper/client";
+import { ifNodeExists } from "../../clients/zookeeper/errors";
 import { changeAcls } from "../../clients/zookeeper/owners";
 import { applyRootPolicy, type RootClient, rootClient, type RootPolicy } from "../../clients/zookeeper/root";
 import { ZooKeeperSession } from "../../clients/zookeeper/session";
+import { COMPLETE_NODE } from "../../clients/zookeeper/tree";
 import { UserError } from "../../common/errors";
 import { zookeeperSecret } from "../../site/plan/principals";
 import { routeToMembers } from "../../site/plan/routes";
 import type { LoginPlan } from "../../site/plan/types";
-import { frameworkStates } from "../../site/plan/zookeeperRoot";
-import { listSchedulerPlans } from "../../site/workloads/workload";
+import { listStates } from "../../site/plan/zookeeperRoot";
+import { listParts } from "../../site/workloads/workload";
 import type { SiteStack } from "../../stack/siteStack";
 import { setAdministrator } from "./hosts";
 import type { RescueSite } from "./site";
@@ -30,10 +32,10 @@ export interface OwnedPath {
     readonly secret: string;
 }
 
-/** The paths at which the site's own masters and schedulers keep their state. */
+/** The paths at which the site's own masters, schedulers and workloads keep their state. */
 export function listOwnedPaths({ site, plan }: Pick<RescueSite, "site" | "plan">): OwnedPath[] {
     const masters = { path: site.masters.zkPath, user: site.masters.zkUser, secret: zookeeperSecret };
-    return [...(plan.masters.members.length > 0 ? [masters] : []), ...frameworkStates(listSchedulerPlans(plan))];
+    return [...(plan.masters.members.length > 0 ? [masters] : []), ...listStates(plan)];
 }
 
 /** Without the frameworks that have no password yet: `up` adds them. */
@@ -95,6 +97,21 @@ export async function reclaimPaths(
         await restartWith("");
     }
     return [...(isRootForeign ? ["/"] : []), ...foreign.map(({ path }) => path)];
+}
+
+/** Tells workloads that their nodes lack what has happened since the backup. In a rehearsal, they have nothing to act on. */
+export async function markIncomplete(site: RescueSite, stack: Pick<SiteStack, "readSecret">): Promise<void> {
+    if (site.site.rehearsal !== undefined) return;
+    const { servers, route } = ensembleOf(site);
+    for (const { path, user, secret } of listParts(site.plan, "states")) {
+        const password = await stack.readSecret(secret);
+        if (password === undefined) continue;
+        await withSession(
+            sessionOptionsVia(servers, route, RESTART_MS),
+            [{ principal: user, secret: password }],
+            (session) => ifNodeExists(session.removeNode(`${path}/${COMPLETE_NODE}`)),
+        );
+    }
 }
 
 /**

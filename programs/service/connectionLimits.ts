@@ -9,6 +9,8 @@ export interface ConnectionLimits {
 
 export interface HttpLimits extends ConnectionLimits {
     readonly bodyBytes: number;
+    /** Of all answers together, the bytes that may wait for their clients. */
+    readonly unsentBytes: number;
     /** Time for the client to send the headers. */
     readonly headersMs: number;
     /** Time from the headers to the start of the answer. A client that stops reading is dropped after twice this time. */
@@ -19,6 +21,7 @@ export const DEFAULT_LIMITS: HttpLimits = {
     connections: 4096,
     connectionsPerClient: 256,
     bodyBytes: 64 * 1024,
+    unsentBytes: 64 * 1024 * 1024,
     headersMs: 10_000,
     answerMs: 60_000,
 };

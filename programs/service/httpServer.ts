@@ -7,7 +7,7 @@ import { HTTPException } from "hono/http-exception";
 import { methodNotAllowed } from "hono/method-not-allowed";
 import { timeout } from "hono/timeout";
 import { once } from "node:events";
-import { createServer, type RequestListener, type Server } from "node:http";
+import { createServer, type RequestListener, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { TlsOptions } from "node:tls";
 import { DEFAULT_LIMITS, type HttpLimits, limitConnections } from "./connectionLimits";
@@ -42,6 +42,24 @@ function answerInTurn(listener: RequestListener): RequestListener {
         if (count > MAX_PIPELINED) socket.destroy();
         else if (outgoing.socket === null) outgoing.once("socket", () => listener(incoming, outgoing));
         else listener(incoming, outgoing);
+    };
+}
+
+/** Before each request, drops the clients that have been slow for the longest time, so that a new one is always served. */
+function limitUnsent(maxBytes: number, listener: RequestListener): RequestListener {
+    const unfinished = new Set<ServerResponse>();
+    return (incoming, outgoing) => {
+        const waiting = [...unfinished].filter(({ writableLength }) => writableLength > 0);
+        let bytes = waiting.reduce((sum, { writableLength }) => sum + writableLength, 0);
+        // A single answer may have any size.
+        for (const response of waiting.slice(0, -1)) {
+            if (bytes <= maxBytes) break;
+            bytes -= response.writableLength;
+            unfinished.delete(response);
+            response.destroy();
+        }
+        unfinished.add(outgoing.once("close", () => unfinished.delete(outgoing)));
+        listener(incoming, outgoing);
     };
 }
 
@@ -86,7 +104,7 @@ export function createHttpServer(routes: Routes, options: HttpOptions = {}): Ser
     const listener = getRequestListener(app.fetch, { hostname: "localhost" });
     const server = createServer(
         { connectionsCheckingInterval: Math.ceil(headersMs / 4) },
-        answerInTurn((incoming, outgoing) => void listener(incoming, outgoing)),
+        answerInTurn(limitUnsent(limits.unsentBytes, (incoming, outgoing) => void listener(incoming, outgoing))),
     );
     Object.assign(server, { headersTimeout: headersMs, requestTimeout: 0, timeout: 2 * answerMs });
     if (readTls !== undefined) offerTls(server, { readTls, timeoutMs: headersMs, log });

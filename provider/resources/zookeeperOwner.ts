@@ -3,7 +3,7 @@ import type { Credential } from "../../clients/credential";
 import type { Connection } from "../../clients/ssh/connection";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
 import { formatCommand } from "../../common/commandText";
-import { UserError } from "../../common/errors";
+import { firstLine, UserError } from "../../common/errors";
 import type { Properties } from "../wire";
 import { diffProperties, type ResourceType, warnKeptAsRecorded } from "./resource";
 
@@ -14,16 +14,17 @@ interface Inputs {
     readonly owner: Credential;
     /** How to reach the servers where they are behind a bastion. */
     readonly connection: Connection;
+    readonly deletesNodes?: boolean;
 }
 
 const parseInputs = (properties: Properties): Inputs => properties as unknown as Inputs;
 
 export function zookeeperOwnerType(client: ZooKeeperClient): ResourceType {
     /** @returns how many nodes a previous password opened until now */
-    async function claimNodes(properties: Properties): Promise<number> {
+    async function claimNodes(properties: Properties, formerOwners: readonly Credential[] = []): Promise<number> {
         const { servers, path, owner, connection } = parseInputs(properties);
         try {
-            return await client.takeOwnership({ servers, path, route: connection }, owner);
+            return await client.takeOwnership({ servers, path, route: connection }, owner, formerOwners);
         } catch (error) {
             throw new UserError(
                 `${path} in ZooKeeper cannot be restricted to its owner: ${(error as Error).message}\n  fix: see that all of its servers have the current password (${formatCommand("refresh")}), then run up again`,
@@ -38,8 +39,8 @@ export function zookeeperOwnerType(client: ZooKeeperClient): ResourceType {
             if (!preview) await claimNodes(properties);
             return { id: parseInputs(properties).path, outputs: {} };
         },
-        async update(id, _before, properties, preview, context) {
-            const changed = preview ? 0 : await claimNodes(properties);
+        async update(id, before, properties, preview, context) {
+            const changed = preview ? 0 : await claimNodes(properties, [parseInputs(before).owner]);
             if (changed > 0)
                 context.log("info", `${context.name}: the previous password no longer opens ${changed} nodes of ${id}`);
             return { id, outputs: {} };
@@ -56,6 +57,12 @@ export function zookeeperOwnerType(client: ZooKeeperClient): ResourceType {
             context.log("warning", `${context.name}: ${path} is also open to another password than its owner's`);
             return { id, inputs: { ...properties, owner: { ...owner, secret: "" } }, outputs };
         },
-        delete: () => Promise.resolve(),
+        async delete(id, properties, _outputs, context) {
+            const { servers, path, owner, connection, deletesNodes } = parseInputs(properties);
+            if (deletesNodes !== true) return;
+            await client
+                .removeSubtree(servers, path, owner, connection)
+                .catch((error: unknown) => context.log("warning", `${id} stays in ZooKeeper: ${firstLine(error)}`));
+        },
     };
 }

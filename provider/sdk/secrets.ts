@@ -52,6 +52,11 @@ export interface ZooKeeperOwnerArgs {
     readonly owner: CredentialArgs;
     /** How to reach the servers: like the host that uses them. */
     readonly connection: ConnectionArgs;
+    /**
+     * Delete the nodes with this resource, while their password is still known.
+     * @default false
+     */
+    readonly deletesNodes?: boolean;
 }
 
 /** Restricts a part of ZooKeeper to its owner's current password. */

@@ -2,7 +2,7 @@
 import type { Issue } from "../../common/issue";
 import type { SiteConfig } from "../schema";
 import { planPrerequisites } from "../workloads/prerequisites";
-import { listSchedulerPlans, workloads } from "../workloads/workload";
+import { workloads } from "../workloads/workload";
 import { planAgents } from "./agents";
 import { planCertificates } from "./certificates";
 import type { PlanContext, SiteFiles } from "./context";
@@ -23,7 +23,7 @@ import { requireMounts } from "./startDropIns";
 import { planStoreAccess } from "../services/backup/storeAccess";
 import type { Endpoint, HostSpec, PoolPlan, ServiceName, SitePlan, WorkloadsPlan } from "./types";
 import { mastersStateOwner, planZooKeeper, zookeeperMembers, zookeeperServers } from "./zookeeper";
-import { planZooKeeperRoot } from "./zookeeperRoot";
+import { listStates, planZooKeeperRoot } from "./zookeeperRoot";
 import { coreServices } from "../services/service";
 
 function planPools(context: PlanContext): PoolPlan[] {
@@ -74,7 +74,6 @@ function planServices(context: PlanContext): ServicesPlan {
     const schedulers = planSchedulers(context);
     const pools = planPools(context);
     const ofWorkloads = Object.assign({}, ...workloads.list().map(({ plan }) => plan(context, pools))) as WorkloadsPlan;
-    const frameworks = listSchedulerPlans({ schedulers, workloads: ofWorkloads });
     const services = Object.fromEntries(coreServices.list().map(({ kind }) => [kind, [] as HostSpec[]])) as Record<
         ServiceName,
         HostSpec[]
@@ -84,7 +83,7 @@ function planServices(context: PlanContext): ServicesPlan {
         zookeeper: {
             members: planZooKeeper(context),
             connect: servers.join(","),
-            root: planZooKeeperRoot(site, frameworks),
+            root: planZooKeeperRoot(site, listStates({ schedulers, workloads: ofWorkloads })),
         },
         masters: {
             members: planMasters(context),

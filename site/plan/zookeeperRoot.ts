@@ -1,7 +1,8 @@
 /** Plans who may use the root of the site's own ZooKeeper ensemble. */
 import type { SiteConfig } from "../schema";
+import { listParts, listSchedulerPlans } from "../workloads/workload";
 import { zookeeperSecret } from "./principals";
-import type { RootPlan, SchedulerPlan, StatePlan } from "./types";
+import type { RootPlan, SchedulerPlan, SitePlan, StatePlan } from "./types";
 
 /** The paths at which frameworks keep their state. */
 export function frameworkStates(frameworks: readonly SchedulerPlan[]): Omit<StatePlan, "servers">[] {
@@ -10,6 +11,12 @@ export function frameworkStates(frameworks: readonly SchedulerPlan[]): Omit<Stat
         return service !== undefined && "zookeeper" in service ? [{ path: service.zookeeper.path, ...stateOwner }] : [];
     });
 }
+
+/** The same with those of the workloads' other programs. */
+export const listStates = (plan: Pick<SitePlan, "schedulers" | "workloads">): Omit<StatePlan, "servers">[] => [
+    ...frameworkStates(listSchedulerPlans(plan)),
+    ...listParts(plan, "states"),
+];
 
 /** @returns undefined if the root is not the site's to manage */
 export function rootMode({
@@ -24,11 +31,13 @@ export function rootMode({
     return root === "auto" && hasOtherClients ? "shared" : root;
 }
 
-/** @param frameworks all that the site runs */
-export function planZooKeeperRoot(site: SiteConfig, frameworks: readonly SchedulerPlan[]): RootPlan | undefined {
+/** @param states of all that the site runs, except its masters */
+export function planZooKeeperRoot(
+    site: SiteConfig,
+    states: readonly Omit<StatePlan, "servers">[],
+): RootPlan | undefined {
     const mode = rootMode(site);
     if (mode === undefined) return undefined;
-    const states = frameworkStates(frameworks);
     return {
         mode,
         owner: { user: site.masters.zkUser, secret: zookeeperSecret },

@@ -9,7 +9,7 @@ import type { Choices } from "../deployed/choices";
 import { oncePerSite } from "../oncePerSite";
 import type { Alert } from "../services/monitoring/alerts";
 import type { PlanContext } from "../plan/context";
-import type { Endpoint, HostSpec, PoolPlan, SchedulerPlan, SitePlan, WorkloadsPlan } from "../plan/types";
+import type { Endpoint, HostSpec, PoolPlan, SchedulerPlan, SitePlan, StatePlan, WorkloadsPlan } from "../plan/types";
 import type { HostPort } from "../ports";
 import type { FieldClasses } from "../rehearsal/fieldClass";
 import type { SiteConfig, SiteDeclaration, WorkloadFields } from "../schema";
@@ -29,6 +29,8 @@ export interface Parts {
     readonly services: readonly HostSpec[];
     /** Their state in ZooKeeper is protected, backed up and restored. */
     readonly frameworks: readonly SchedulerPlan[];
+    /** Nodes in ZooKeeper besides those of its frameworks. After a restore, each lacks its `COMPLETE_NODE`. */
+    readonly states: readonly StatePlan[];
     /** Besides those of its frameworks. */
     readonly pages: readonly ServicePage[];
     /** Tasks that serve metrics for Prometheus at a fixed place. */

@@ -1,5 +1,6 @@
 /** A session of ZooKeeper with its nodes in memory. */
 import { ERROR_CODE, ZooKeeperError } from "../../clients/zookeeper/errors";
+import type { ZooKeeperSession } from "../../clients/zookeeper/session";
 
 export class MemorySession {
     private watchers: (() => void)[] = [];
@@ -55,5 +56,22 @@ export class MemorySession {
 
     public onExpired(): void {
         // This session never expires.
+    }
+}
+
+/** For the build store's ledger. */
+export class MemoryEnsemble {
+    public nodes = new Map<string, Buffer>();
+    public isUp = true;
+
+    public readonly connect = (work: (session: ZooKeeperSession, path: string) => Promise<void>): Promise<void> =>
+        this.isUp
+            ? work(new MemorySession(this.nodes) as unknown as ZooKeeperSession, "/builds")
+            : Promise.reject(new Error("no ZooKeeper server gave a session"));
+
+    /** As `restore` does it. @param backup none for an ensemble that starts empty */
+    public restore(backup?: ReadonlyMap<string, Buffer>): void {
+        this.nodes = new Map(backup);
+        this.nodes.delete("/builds/complete");
     }
 }

@@ -141,6 +141,7 @@ describe("release builds", () => {
         expect(own.map(({ type, name }) => `${type} ${name}`).sort()).toEqual([
             "mesos:index:MarathonApp builds/store",
             "mesos:index:WorkData data-builds",
+            "mesos:index:ZooKeeperOwner builds",
             "pulumi-mesos:workloads:ReleaseBuilder builds",
         ]);
     });

@@ -48,6 +48,8 @@ function addDeliveries(site: Site): void {
         grid: { ...common, user: "daemon", cvmfs: { repository: REPOSITORY } },
         web: { ...common, statusPort: 8733, tarballs: true, packages: { formats: ["deb"], name: "e2e-sw" } },
     };
+    // So builders, deliveries and campaigns must prove who they are.
+    const readers = [`${addressOf(USER_HOST)}/32`];
     const validation = {
         host: MANAGERS,
         statusPort: 9181,
@@ -57,7 +59,7 @@ function addDeliveries(site: Site): void {
         requires: { onWorkers: { paths: [RELEASE] } },
         stages: [{ name: "use", kind: "each", command: `test -s {input}; ${useRelease(RELEASE)} >{output}` }],
     };
-    site["workloads"] = { workQueue, builds: { ...builds, deliveries }, validations: { e2e: validation } };
+    site["workloads"] = { workQueue, builds: { ...builds, deliveries, readers }, validations: { e2e: validation } };
 }
 
 beforeAll(place);
@@ -86,10 +88,14 @@ test("another host uses the tarball and the Debian packages", async () => {
         USER_HOST,
         `mkdir -p /tmp/delivered/lists && cd /tmp/delivered &&
         /usr/lib/apt/apt-helper download-file ${FILES}/tarballs/good.here/latest.tar.gz latest.tar.gz && tar -xf latest.tar.gz &&
-        echo 'deb [trusted=yes] ${FILES}/deb/el9-x86_64 ./' >sw.list && ${apt} update && ${apt} install e2e-sw-good.here`,
+        /usr/lib/apt/apt-helper download-file ${FILES}/key.asc /tmp/delivered/key.asc && chmod 644 key.asc &&
+        echo 'deb [signed-by=/tmp/delivered/key.asc] ${FILES}/deb/el9-x86_64 ./' >sw.list && ${apt} update && ${apt} install e2e-sw-good.here`,
     );
     for (const folder of ["/tmp/delivered/good.here-*", `/opt/e2e-sw/${LATEST}`])
         expect(await on(USER_HOST, "bash", useRelease(folder))).toBe(GREETING);
+    await expect(
+        on(AGENTS[1], `/usr/lib/apt/apt-helper download-file ${FILES}/tarballs/good.here/latest.tar.gz /tmp/refused`),
+    ).rejects.toThrow("403");
 });
 
 test("a validation waits until its workers see the release, without a failed task", async () => {
@@ -163,10 +169,14 @@ const awaitLatest = (tag: string): Promise<true> =>
         everyMs: 2000,
     });
 
-test("the store's host is lost after a withdrawal that no backup has, and the withdrawn tag stays away", async () => {
+test("the store's host is lost just after a withdrawal that no backup has, and the withdrawn tag stays away", async () => {
     const backup = await setUpStore();
     const deployOn = async (host: string): Promise<string> => {
-        declare((site) => addChain(site, host, backup));
+        declare((site) => {
+            addChain(site, host, backup);
+            // The successor reads the ledger with a new password.
+            if (host !== STORE) site["secrets"] = { generations: { "builds-zookeeper": 2 } };
+        });
         return upAtOnce();
     };
     await deployOn(STORE);
@@ -177,7 +187,6 @@ test("the store's host is lost after a withdrawal that no backup has, and the wi
     expect(await mustVerb("build", "tagged", "--withdraw", "v2.0", "--reason", "leak")).toContain(
         "v2.0 of tagged.here is withdrawn",
     );
-    await awaitLatest("v1.0");
 
     const successor = AGENTS[1];
     await lab("power-cut", STORE);
@@ -194,7 +203,7 @@ test("the store's host is lost after a withdrawal that no backup has, and the wi
             WAIT,
         );
         expect(list).toMatch(/ latest +physics: passed[^]* withdrawn +physics: passed[^]*: leak/);
-        expect(await readLatest()).toBe("v1.0");
+        await awaitLatest("v1.0");
         // The queue builds in order, so a new run of v2.0 would come first.
         await pushTag(successor, "v2.1");
         await awaitLatest("v2.1");

@@ -5,6 +5,7 @@ import { putText } from "../../workloads/builds/program/delivery/files";
 import type { RunRecord } from "../../workloads/builds/program/runs";
 import { storeSchema } from "../../workloads/builds/program/settings";
 import { Store } from "../../workloads/builds/program/store";
+import { MemoryEnsemble } from "../fakes/zooKeeperSession";
 
 export const BUILD = "daily.el9";
 
@@ -47,7 +48,13 @@ export function openHistory(dir: string, runs: readonly ReturnType<typeof makeRu
         chains: validation && { [BUILD]: { validations: { physics: validation }, waitFor: ["physics"], pinned: [] } },
     });
     for (const run of runs) putText(join(dir, "results", run.run, "run.json"), JSON.stringify(run));
-    const store = new Store({ config, version: "test", log: () => undefined, freeMiB: () => 412_000 });
+    const store = new Store({
+        config,
+        version: "test",
+        log: () => undefined,
+        freeMiB: () => 412_000,
+        inZooKeeper: new MemoryEnsemble().connect,
+    });
     store.watcher.resume("the test");
     for (const run of runs.filter(({ state }) => state === "published")) {
         putText(join(dir, "store", "releases", BUILD, `${run.run}.json`), JSON.stringify(run));

@@ -77,12 +77,13 @@ export function listBuildAlerts({
         ...WARNING,
         alert: "ReleaseChainBroken",
         expr: "builds_chain_held + builds_chain_troubles > 0",
-        summary: "the build store holds all releases, or gets no answer from a delivery or a validation",
+        summary: "the build store holds all releases, or gets no answer from ZooKeeper, a delivery or a validation",
         page: store.url,
     };
     return [
         ...(buildMetrics?.launchesBuilds === true ? [stuck] : []),
-        ...(deliveries === undefined ? [] : [differs, held]),
+        ...(deliveries === undefined ? [] : [differs]),
+        held,
         ...(unattendedBuilds.length === 0 ? [] : [failed]),
         ...unattendedBuilds.map((build) => createSkippedAlert(build, store.url)),
         ...(Object.keys(releaseChains).length === 0 ? [] : [negative]),

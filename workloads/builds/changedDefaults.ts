@@ -1,5 +1,5 @@
 /** A build store that was deployed as the user of the builds, or that does not wait for verdicts. */
-import { asObject, asString, type JsonObject } from "../../common/json";
+import * as z from "zod";
 import { recordedDefinition, recordedId } from "../../site/deployed/state";
 import type { ChangedDefault, Upgrade } from "../../site/upgrade/changedDefault";
 import { findSharedUsers, hasSeparateUsers, SHARED_USERS } from "../../site/upgrade/taskUsers";
@@ -7,6 +7,7 @@ import { listNeeds } from "../../site/workloads/workload";
 import { passwordSecret } from "./plan/agents";
 import { resolveRelease } from "./plan/chains";
 import { storeAppId } from "./plan/definitions";
+import { chainSchema, type ChainConfig } from "./program/settings";
 
 const NEW_PASSWORD: ChangedDefault = {
     path: ["secrets", "generations", passwordSecret],
@@ -29,15 +30,14 @@ export function findSharedStore(upgrade: Upgrade): ChangedDefault[] {
     ];
 }
 
+const storeAppSchema = z.object({ env: z.object({ MESOS_BUILDS_STORE: z.string().startsWith("{") }) });
+const chainsSchema = z.object({ chains: z.record(z.string(), chainSchema) });
+
 /** By build. There are none if the store's settings are encrypted. */
-function readDeployedChains({ resources }: Upgrade): JsonObject {
+function readDeployedChains({ resources }: Upgrade): Record<string, ChainConfig> {
     const store = resources.find((resource) => recordedId(resource) === storeAppId);
-    const settings = asString(asObject(store && recordedDefinition(store)["env"])["MESOS_BUILDS_STORE"]);
-    try {
-        return asObject(asObject(JSON.parse(settings))["chains"]);
-    } catch {
-        return {};
-    }
+    const settings = storeAppSchema.safeParse(store && recordedDefinition(store)).data?.env.MESOS_BUILDS_STORE;
+    return chainsSchema.safeParse(JSON.parse(settings ?? "{}")).data?.chains ?? {};
 }
 
 export function findUnheededVerdicts(upgrade: Upgrade): ChangedDefault[] {
@@ -47,9 +47,9 @@ export function findUnheededVerdicts(upgrade: Upgrade): ChangedDefault[] {
     const validations = listNeeds(site, "releases").flatMap(({ name, release, givesVerdicts }) => {
         const named = resolveRelease(site, release);
         if (named === undefined || !givesVerdicts) return [];
-        const { validations: deployed, waitFor } = asObject(chains[named.build]);
-        const isAwaited = Array.isArray(waitFor) && waitFor.includes(name);
-        return { name, release: named.release, isAwaited, isDeployed: Object.hasOwn(asObject(deployed), name) };
+        const { validations: deployed = {}, waitFor } = chains[named.build] ?? {};
+        const isAwaited = waitFor?.includes(name) === true;
+        return { name, release: named.release, isAwaited, isDeployed: Object.hasOwn(deployed, name) };
     });
     return Object.keys(site.workloads.builds?.releases ?? {}).flatMap((release) => {
         const own = validations.filter((validation) => validation.release === release);

@@ -2,12 +2,18 @@
 import * as z from "zod";
 import { nonEmptyText, tcpPort } from "../../site/schema/values";
 import { DEFAULT_PORT, deliveryFields, folderSchema } from "./program/delivery/settings";
+import { networksSchema } from "./program/settings";
 
 const deliverySchema = z
     .strictObject({
         host: nonEmptyText("Host that runs the delivery. It need not be an agent."),
         releases: z.array(z.string().min(1)).min(1).describe("Releases to deliver, from all of their builders."),
         ...deliveryFields,
+        readers: networksSchema
+            .optional()
+            .describe(
+                "Networks that may read its files, if they are private or this is set. Default: the `readers` of the builds.",
+            ),
         user: z
             .string()
             .regex(/^[a-z_][a-z0-9_-]{0,31}$/, { error: "must be a login name" })

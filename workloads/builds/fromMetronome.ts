@@ -2,9 +2,9 @@
  * A state of version 1.4 or older in which Metronome launches the builds. The engine deletes Metronome's jobs last, so both launch
  * builds for a while. `StoreLauncher.isSpare` keeps them from repeating each other's runs.
  */
+import * as z from "zod";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { type Issue, makeIssue } from "../../common/issue";
-import { asObject, asString } from "../../common/json";
 import { schedulerRole } from "../../site/plan/schedulers";
 import { recordedDefinition } from "../../site/deployed/state";
 import type { SiteConfig } from "../../site/schema";
@@ -12,14 +12,15 @@ import type { ChangedDefault, Upgrade } from "../../site/upgrade/changedDefault"
 import { FRAMEWORK_NAME, launchesBuilds, principalOf, roleOf } from "./plan/launcher";
 import { allowUser } from "./plan/users";
 
+const jobSchema = z.object({ run: z.object({ user: z.string().min(1) }) });
+
 const listBuildJobs = (resources: readonly RecordedResource[]): RecordedResource[] =>
     resources.filter(({ urn }) => urn.includes(":ReleaseBuilder$mesos:index:MetronomeJob::"));
 
 /** The masters change first. Without these users, they would refuse the runs that Metronome starts until the store takes over. */
 export const keepMetronomeUsers = (site: SiteConfig, resources: readonly RecordedResource[]): SiteConfig =>
     listBuildJobs(resources)
-        .map((job) => asString(asObject(recordedDefinition(job)["run"])["user"]))
-        .filter((user) => user !== "")
+        .flatMap((job) => jobSchema.safeParse(recordedDefinition(job)).data?.run.user ?? [])
         .sort()
         .reduce((kept, user) => allowUser(kept, site.metronome?.principal, user), site);
 

@@ -9,13 +9,12 @@ import { listBuildAlerts, planUnattendedBuilds } from "./alerts";
 import { findSharedStore, findUnheededVerdicts } from "./changedDefaults";
 import { checkBuilds } from "./checks/builds";
 import { checkChains } from "./checks/chains";
-import { checkBuildUsers } from "./checks/definitions";
 import { checkDeliveries } from "./checks/delivery";
 import { checkLauncher } from "./checks/launcher";
-import { checkSharedUsers } from "./checks/users";
+import { checkBuildUsers, checkSharedUsers } from "./checks/users";
 import { describeMove, findMovedRole, keepMetronomeUsers } from "./fromMetronome";
 import { buildSecrets, withBuildFiles } from "./plan/agents";
-import { planChains } from "./plan/chains";
+import { planChains, planLedger } from "./plan/chains";
 import { buildDefinitions, planBuildMetrics, planBuilds, planJobs, storeAppId } from "./plan/definitions";
 import { DELIVERY_USER, planDeliveries } from "./plan/delivery";
 import { launchesBuilds, roleOf } from "./plan/launcher";
@@ -46,7 +45,7 @@ const placeStore = (config: BuildsConfig): Placement => ({
         audience: field === "statusPort" ? "web" : "everybody",
         title: "build store",
         page: field === "statusPort" ? describeStorePage(config) : undefined,
-        protection: "password for uploads and private sources; packages and logs are public",
+        protection: "password for uploads and private sources; packages and logs are public unless a source is private",
     })),
 });
 
@@ -120,9 +119,10 @@ const tokenAlert: Alert = {
 };
 
 function listParts(plan: WorkloadsPlan): Partial<Parts> {
-    const { builds: store, buildMetrics, deliveries } = plan;
+    const { builds: store, buildMetrics, deliveries, releaseLedger } = plan;
     return {
         services: deliveries?.members,
+        states: releaseLedger && [releaseLedger.state],
         pages: [
             ...(store === undefined ? [] : [{ title: "release builds", url: store.url }]),
             ...Object.entries(deliveries?.urls ?? {}).map(([name, url]) => ({ title: `delivery ${name}`, url })),
@@ -170,6 +170,7 @@ export const builds: Workload = {
         deliveries: planDeliveries(context),
         unattendedBuilds: planUnattendedBuilds(context.site),
         releaseChains: planChains(context),
+        releaseLedger: planLedger(context, pools),
         builds: planBuilds(context.site, { pools }),
         buildMetrics: planBuildMetrics(context.site, { pools }),
     }),

@@ -1,11 +1,12 @@
 /** Reads the `/status.json` of the store and of deliveries. */
+import * as z from "zod";
 import type { ReleaseRow } from "../../clients/releases/row";
 import { isPending, type PublishedRun } from "../../clients/releases/types";
 import { groupBy } from "../../common/groupBy";
-import { asNumber, asString, type JsonObject, objectsIn } from "../../common/json";
+import { isObject, type JsonObject } from "../../common/json";
 import { abbreviateList, capitalize, formatCount } from "../../common/wording";
 import type { WorkSubject } from "../../programs/pages/settings";
-import { listTroubles, type WorkCause, type WorkReader, type WorkState } from "../../site/workloads/work";
+import type { WorkCause, WorkReader, WorkState } from "../../site/workloads/work";
 import type { LauncherStatus } from "./program/launcher/storeLauncher";
 import {
     findFailure,
@@ -15,26 +16,50 @@ import {
     type Objection,
     RECENT_RUNS,
 } from "./program/outcomes";
-import type { RunRecord } from "./program/runs";
-import type { StoreStatus } from "./program/store";
+import { type RunRecord, runRecordSchema } from "./program/runs";
 
-const formatTime = (ms: unknown): string =>
-    `${new Date(asNumber(ms)).toISOString().slice(0, 16).replace("T", " ")} UTC`;
+const troubles = z.array(z.string()).default([]);
+const listOf = <Shape extends z.ZodRawShape>(shape: Shape) =>
+    z.array(z.object({ build: z.string(), ...shape })).default([]);
+
+/** What the readers use of it. */
+const storeStatusSchema = z.object({
+    runs: z.array(runRecordSchema).default([]),
+    releases: z.array(z.custom<PublishedRun>(isObject)).default([]),
+    tags: listOf({ tag: z.string(), run: z.string().optional() }),
+    failedTags: listOf({ tag: z.string(), run: z.string() }),
+    problems: listOf({ text: z.string(), fix: z.string() }),
+    checks: listOf({ state: z.string(), reason: z.string().optional() }),
+    launcher: z.custom<LauncherStatus>(isObject).optional(),
+    chain: z.object({ hold: z.string().optional() }).optional(),
+    freeMiB: z.number().optional(),
+    troubles,
+});
+
+const deliveryStatusSchema = z.object({ items: z.array(z.object({ state: z.string() })).default([]), troubles });
+
+type StoreReport = z.output<typeof storeStatusSchema>;
+
+const formatTime = (ms: number): string => `${new Date(ms).toISOString().slice(0, 16).replace("T", " ")} UTC`;
 
 /** `2 running, 1 failed` */
-const countStates = (items: readonly JsonObject[]): string =>
+const countStates = (items: readonly { readonly state: string }[]): string =>
     Array.from(
-        groupBy(items, ({ state }) => asString(state)),
+        groupBy(items, ({ state }) => state),
         ([state, group]) => `${group.length} ${state}`,
     ).join(", ");
 
-type BuildStatus = Required<Pick<StoreStatus, "runs" | "releases" | "tags" | "failedTags" | "problems">>;
+type BuildStatus = Pick<StoreReport, "runs" | "releases" | "tags" | "failedTags" | "problems">;
 
-function selectBuild(status: JsonObject, name: string): BuildStatus {
-    const select = (field: keyof BuildStatus): unknown =>
-        objectsIn(status[field]).filter(({ build }) => build === name);
-    const fields = ["runs", "releases", "tags", "failedTags", "problems"] as const;
-    return Object.fromEntries(fields.map((field) => [field, select(field)])) as BuildStatus;
+function selectBuild({ runs, releases, tags, failedTags, problems }: StoreReport, name: string): BuildStatus {
+    const select = <T extends { readonly build: string }>(list: T[]): T[] => list.filter(({ build }) => build === name);
+    return {
+        runs: select(runs),
+        releases: select(releases),
+        tags: select(tags),
+        failedTags: select(failedTags),
+        problems: select(problems),
+    };
 }
 
 /** The deliveries that still give users an earlier run as `latest`. */
@@ -62,7 +87,7 @@ function describeChain({ releases, tags, failedTags }: BuildStatus, objections: 
     );
 }
 
-const linesOf = (record: RunRecord | undefined): string[] => asString(record?.message).split("\n").filter(Boolean);
+const linesOf = (record: RunRecord | undefined): string[] => record?.message.split("\n").filter(Boolean) ?? [];
 
 const explainFailure = (record: RunRecord, { name, url }: WorkSubject): WorkCause => ({
     text: `The logs of run ${record.run} on ${record.host} are at ${url}results/${record.run}/.`,
@@ -104,7 +129,7 @@ function summarizeFailure({ state, stage, endedAt, startedAt }: RunRecord): stri
 }
 
 /** A failure counts until a later run has a result. */
-function describeBuild(status: JsonObject, subject: WorkSubject): WorkState {
+function describeBuild(status: StoreReport, subject: WorkSubject): WorkState {
     const own = selectBuild(status, subject.name);
     const running = own.runs.find(({ state }) => state === "running");
     const last = findLastResult(own.runs);
@@ -152,7 +177,9 @@ function describeSteps(
 }
 
 function listReleases(status: JsonObject, { name: build, url, facts }: WorkSubject): ReleaseRow[] {
-    const { runs, releases } = selectBuild(status, build);
+    const report = storeStatusSchema.safeParse(status).data;
+    if (report === undefined) return [];
+    const { runs, releases } = selectBuild(report, build);
     const shown = [...runs.slice(0, RECENT_RUNS), ...releases.filter(({ isLatest }) => isLatest)];
     return Array.from(new Set(shown.map(({ run }) => run)), (run) => {
         const [record, published] = [runs.find((one) => one.run === run), releases.find((one) => one.run === run)];
@@ -161,7 +188,7 @@ function listReleases(status: JsonObject, { name: build, url, facts }: WorkSubje
             run,
             url: record && `${url}results/${encodeURIComponent(run)}/`,
             version: published?.version ?? (record ? formatTags(record) : ""),
-            at: asNumber(published?.endedAt ?? record?.endedAt ?? record?.startedAt),
+            at: published?.endedAt ?? record?.endedAt ?? record?.startedAt ?? 0,
             ...describeSteps(record ?? { state: "published", stage: "publishing" }, facts?.["hasQa"] === true),
             published,
         };
@@ -169,12 +196,12 @@ function listReleases(status: JsonObject, { name: build, url, facts }: WorkSubje
 }
 
 /** A pull request that fails is its author's problem. One that cannot be checked is the site's. */
-function describeChecks(status: JsonObject, name: string): WorkState {
-    const checks = objectsIn(status["checks"]).filter(({ build }) => build === name);
+function describeChecks(status: StoreReport, { facts }: WorkSubject): WorkState {
+    const checks = status.checks.filter(({ build }) => build === facts?.["build"]);
     const text = checks.length === 0 ? "no open pull request" : `pull requests: ${countStates(checks)}`;
     const errors = checks.filter(({ state }) => state === "error");
     if (errors.length > 0) {
-        const evidence = errors.map(({ reason }) => asString(reason));
+        const evidence = errors.flatMap(({ reason }) => reason ?? []);
         const problem = `${formatCount(errors.length, "check")} could not be run`;
         return { state: "failing", text, problem, causes: [{ text: "Some checks could not be run.", evidence }] };
     }
@@ -189,13 +216,12 @@ function adviseOnMishap({ job, run, reason }: LauncherStatus["mishaps"][number],
 }
 
 /** Adds what only the launcher knows: runs that have not reported yet, and tasks that never will. */
-function withLaunches(status: JsonObject, { name, kind, facts }: WorkSubject, known: WorkState): WorkState {
-    const launcher = status["launcher"] as LauncherStatus | undefined;
-    const job = asString(facts?.["job"]);
-    if (launcher === undefined || job === "") return known;
-    const records = objectsIn(status["runs"]);
+function withLaunches(status: StoreReport, { name, kind, facts }: WorkSubject, known: WorkState): WorkState {
+    const { launcher, runs: records } = status;
+    const job = facts?.["job"];
+    if (launcher === undefined || typeof job !== "string") return known;
     const early = launcher.runs.filter(
-        (run) => run.job === job && records.every(({ task }) => !asString(task).includes(run.id)),
+        (run) => run.job === job && records.every(({ task }) => task?.includes(run.id) !== true),
     );
     const waitingCount = early.filter(({ tasks = [] }) => tasks.length === 0).length;
     const mishap = launcher.mishaps.find((one) => one.job === job);
@@ -210,7 +236,7 @@ function withLaunches(status: JsonObject, { name, kind, facts }: WorkSubject, kn
     ];
     const causes = [...(known.causes ?? [])];
     // A builder that reports its own failure ends with the status 1, which adds nothing.
-    const isLost = records.some(({ task, state }) => state === "lost" && asString(task).includes(mishap?.run ?? "\n"));
+    const isLost = records.some(({ task, state }) => state === "lost" && task?.includes(mishap?.run ?? "\n"));
     if (mishap !== undefined && (isFailing || isLost))
         causes.unshift({
             text: `The last run ${mishap.text} (${formatTime(mishap.atMs)}).`,
@@ -223,39 +249,48 @@ function withLaunches(status: JsonObject, { name, kind, facts }: WorkSubject, kn
 }
 
 /** @param well its state if it reports no trouble */
-function withTroubles(status: JsonObject, url: string, well: WorkState): WorkState {
-    const troubles = listTroubles(status);
+function withTroubles(troubles: readonly string[], url: string, well: WorkState): WorkState {
     const [first] = troubles;
     if (first === undefined) return well;
     const text = `${first.split("\n")[0] ?? ""}${troubles.length > 1 ? ` (and ${troubles.length - 1} more)` : ""}`;
     return { state: "failing", text, causes: [{ text: `Its page is ${url}.`, evidence: troubles }] };
 }
 
-function describeDelivery(status: JsonObject, url: string): WorkState {
-    const items = objectsIn(status["items"]);
-    const state = items.some((item) => item["state"] === "delivering") ? "busy" : "ok";
-    return withTroubles(status, url, { state, text: countStates(items) || "no release yet" });
+function describeDelivery({ items, troubles }: z.output<typeof deliveryStatusSchema>, { url }: WorkSubject): WorkState {
+    const state = items.some((item) => item.state === "delivering") ? "busy" : "ok";
+    return withTroubles(troubles, url, { state, text: countStates(items) || "no release yet" });
 }
 
-function describeStore(status: JsonObject, url: string): WorkState {
-    const known = withTroubles(status, url, { state: "ok", text: `${asNumber(status["freeMiB"])} MiB free` });
-    if ((status["chain"] as StoreStatus["chain"])?.hold === undefined) return known;
+function describeStore({ troubles, freeMiB, chain }: StoreReport, { url }: WorkSubject): WorkState {
+    const known = withTroubles(troubles, url, { state: "ok", text: `${freeMiB ?? "?"} MiB free` });
+    if (chain?.hold === undefined) return known;
     const cause = {
-        text: "Its deliveries and campaigns may know of runs and decisions that it lacks. It goes on by itself once it has them.",
-        fix: "bring the silent parts back, or restore a damaged file; `pulumi-mesos build RELEASE --resume` goes on without them",
+        text: "It may lack runs and decisions. It goes on by itself once ZooKeeper and its deliveries answer, unless ZooKeeper has lost them too.",
+        fix: "bring back what does not answer; or else repeat the withdrawals since the backup, and run `pulumi-mesos build RELEASE --resume`",
     };
     return { ...known, causes: [...(known.causes ?? []), cause] };
 }
 
+const parseWith =
+    <T>(schema: z.ZodType<T>, describe: (status: T, subject: WorkSubject) => WorkState): WorkReader["describe"] =>
+    (status, subject) => {
+        const { data, error } = schema.safeParse(status);
+        if (error === undefined) return describe(data, subject);
+        return { state: "unknown", text: `its status has no valid ${error.issues[0]?.path.join(".")}` };
+    };
+
 export const buildReaders = {
-    store: { describe: (status, { url }) => describeStore(status, url) },
+    store: { describe: parseWith(storeStatusSchema, describeStore) },
     build: {
-        describe: (status, subject) => withLaunches(status, subject, describeBuild(status, subject)),
+        describe: parseWith(storeStatusSchema, (status, subject) =>
+            withLaunches(status, subject, describeBuild(status, subject)),
+        ),
         listReleases,
     },
     check: {
-        describe: (status, subject) =>
-            withLaunches(status, subject, describeChecks(status, asString(subject.facts?.["build"]))),
+        describe: parseWith(storeStatusSchema, (status, subject) =>
+            withLaunches(status, subject, describeChecks(status, subject)),
+        ),
     },
-    delivery: { describe: (status, { url }) => describeDelivery(status, url) },
+    delivery: { describe: parseWith(deliveryStatusSchema, describeDelivery) },
 } satisfies Record<string, WorkReader>;

@@ -3,7 +3,7 @@ import * as z from "zod";
 import { variableSchema } from "../../programs/service/settings";
 import { secretName } from "../../site/schema/certificates";
 import { loginGroups } from "../../site/schema/pages";
-import { absolutePath, durationSec, nonEmptyText, sizeMiB, tcpPort } from "../../site/schema/values";
+import { absolutePath, durationSec, nonEmptyText, sizeMiB, tcpPort, zookeeperPath } from "../../site/schema/values";
 import { deliveriesSchema } from "./deliverySchema";
 import {
     architectureSchema,
@@ -12,7 +12,9 @@ import {
     httpUrlSchema,
     storeFields,
     mirrorSourcesSchema,
+    networksSchema,
     releaseFields,
+    replacesSchema,
 } from "./program/settings";
 
 const storeSchema = z
@@ -35,6 +37,10 @@ const storeSchema = z
         caFile: absolutePath(
             "File on the store's host with further certificate authorities for the API of GitHub or GitLab.",
         ).optional(),
+        zkPath: zookeeperPath(
+            "Path in ZooKeeper at which the store keeps its verdicts and decisions.",
+            "/mesos-builds",
+        ),
         ...storeFields,
     })
     .describe(
@@ -44,6 +50,7 @@ const storeSchema = z
 const mirrorSchema = z
     .strictObject({
         sources: mirrorSourcesSchema,
+        replaces: replacesSchema,
         automatic: z
             .boolean()
             .default(true)
@@ -151,6 +158,11 @@ const buildsSchema = z
         store: storeSchema,
         mirror: mirrorSchema,
         releaseManagers: loginGroups("accept, withdraw, promote and retry releases on the store's page"),
+        readers: networksSchema
+            .optional()
+            .describe(
+                "Networks that may read the packages, logs and delivered files of a private store. A store is private once it has read a source that needs a login, or if this is set. Default: none.",
+            ),
         publicStores: z
             .array(httpUrlSchema)
             .optional()

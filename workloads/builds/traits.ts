@@ -23,6 +23,12 @@ export const buildsTraits: WorkloadTraits = {
             renewal:
                 "the store refuses the old token at once; give scripts that start builds the new one from the stack's outputs",
         },
+        {
+            name: /^builds-zookeeper$/,
+            mayBeAbsent: true,
+            isOneLine: true,
+            renewal: "the store gets the new one without a restart, and confirms no decision for some seconds",
+        },
         { name: /^chain-(delivery|validation|production)-.+-key$/, mayBeAbsent: true, isOneLine: true },
         {
             name: /^builds-release-token$/,

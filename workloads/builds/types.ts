@@ -45,6 +45,8 @@ declare module "../../site/plan/types" {
         readonly builds?: BuildsPlan;
         /** Where the store serves its metrics, whether it checks pull requests, and whether it has builds to launch. */
         readonly buildMetrics?: Endpoint & { readonly hasChecks: boolean; readonly launchesBuilds: boolean };
+        /** The store's ledger in ZooKeeper, and the agent through whose route `up` reaches it. */
+        readonly releaseLedger?: { readonly state: StatePlan; readonly agents: readonly HostSpec[] };
         readonly deliveries?: DeliveryPlan;
         readonly unattendedBuilds?: readonly UnattendedBuild[];
         /** The campaigns that use each build. */

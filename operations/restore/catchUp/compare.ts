@@ -7,6 +7,7 @@ import { askTwice, lookUp } from "../../../common/lookup";
 import { formatNames } from "../../../common/wording";
 import { formatIssues, planSiteWork, type WorkPlan } from "../../../site";
 import { selectSiteResources } from "../../../site/deployed/record";
+import { listStates } from "../../../site/plan/zookeeperRoot";
 import { isKnown } from "../../../site/programWork";
 import { findProgramWork, loadSite, requirePlan } from "../../../stack/location";
 import { readNodes } from "../../rescue/archive";
@@ -75,7 +76,7 @@ async function readFormerState(
 }
 
 function findOtherClients({ site, plan }: RescueSite, nodes: NodeTree): Difference[] {
-    const own = ["/zookeeper", site.masters.zkPath, ...listFrameworks(plan).map(({ path }) => path)];
+    const own = ["/zookeeper", site.masters.zkPath, ...listStates(plan).map(({ path }) => path)];
     return nodesBelow(nodes, "", 1)
         .filter(({ path }) => !own.some((ownPath) => `${ownPath}/`.startsWith(`${path}/`)))
         .map(({ path }) => ({

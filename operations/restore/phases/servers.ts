@@ -7,7 +7,7 @@ import { finishAll } from "../../rescue/finishAll";
 import { controlService, finishRestore, HostDownError, installCopy } from "../../rescue/hosts";
 import { formatAge } from "../../rescue/manifest";
 import { forgetMasters, removeLostAgents } from "../masters";
-import { reclaimPaths } from "../../rescue/owners";
+import { markIncomplete, reclaimPaths } from "../../rescue/owners";
 import { describeChanges } from "../prepareHosts";
 import { selectTargets } from "../reachable";
 import { hasCopies, needsHolds, type RestorePlan } from "../restorePlan";
@@ -93,6 +93,7 @@ export const startZooKeeper: Phase = (run) => {
                     (paths) =>
                         paths.length === 0 ? "unchanged" : `given to the current passwords: ${paths.join(", ")}`,
                 );
+            if (run.get("plan").parts.get("zookeeper")?.copyId !== undefined) await markIncomplete(site, stack);
         },
     };
 };

@@ -35,6 +35,20 @@ test("a previous password is locked out by a creation and an update, never by a 
     expect(messages).toEqual(["marathon: the previous password no longer opens 7 nodes of /marathon"]);
 });
 
+test("an update also logs in with the previous password, because the build store's nodes are not shared first", async () => {
+    const takeOwnership = jest.fn(() => Promise.resolve(1));
+    const next = { ...inputs, owner: { ...inputs.owner, secret: "next" } };
+    await setUp({ takeOwnership }).type.update("/marathon", inputs, next, false, context);
+    expect(takeOwnership).toHaveBeenCalledWith(expect.anything(), next.owner, [inputs.owner]);
+});
+
+test("the nodes are deleted only on request, and a ZooKeeper that is down does not stop that run", async () => {
+    const removeSubtree = jest.fn(() => Promise.reject(new Error("no session")));
+    const { type } = setUp({ removeSubtree });
+    for (const deletesNodes of [false, true]) await type.delete("/marathon", { ...inputs, deletesNodes }, {}, context);
+    expect([removeSubtree.mock.calls.length, messages]).toEqual([1, ["/marathon stays in ZooKeeper: no session"]]);
+});
+
 test("a new address changes nothing, a new password is an update, a new path a replacement", () => {
     const { type } = setUp();
     const diff = (changes: object) => type.diff(inputs, { ...inputs, ...changes }, context);

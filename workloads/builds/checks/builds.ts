@@ -256,6 +256,16 @@ export function checkBuilds(input: CheckInput, report: Report): void {
         uses.filter(({ host }) => host === builds.store.host).flatMap((use) => poolOf(use) ?? [])[0] ?? "";
     checkUsers(builds, storePool, site, report);
     checkStore(builds, storePool, input, report);
+    const sources = Object.keys(builds.mirror.sources);
+    for (const name of Object.keys(builds.mirror.replaces ?? {}).filter((one) => !sources.includes(one)))
+        reportUnknownName(
+            "MIRROR_REPLACES",
+            pathOf("mirror", "replaces", name),
+            "source in the mirror",
+            name,
+            sources,
+            report,
+        );
     for (const [name, builder] of Object.entries(builds.builders)) checkBuilder(name, builder, site, report);
     for (const section of ["releases", "checks"] as const)
         for (const [name, release] of Object.entries<ReleaseConfig>(builds[section]))

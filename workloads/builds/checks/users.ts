@@ -1,14 +1,40 @@
 /** Tasks that run as the same user can read each other's files, and those of builds include the store's password. */
+import * as z from "zod";
+import type { DeclaredWork, DefinitionReport } from "../../../site/checks/definitions/work";
 import type { CheckInput, Report } from "../../../site/checks/report";
 import { describeNobody } from "../../../site/checks/taskUsers";
 import { formatPath } from "../../../site/fieldPath";
 import { schedulerUser } from "../../../site/plan/schedulers";
 import type { SiteConfig } from "../../../site/schema";
 import { listNeeds } from "../../../site/workloads/workload";
+import { storeAppId } from "../plan/definitions";
 import { principalOf } from "../plan/launcher";
 import { reservedUsers, storeUserOf } from "../plan/users";
 
-export const buildUserRisk = "could read the store's password and replace released packages";
+const buildUserRisk = "could read the store's password and replace released packages";
+
+const userSchema = z.object({ user: z.string().optional() });
+/** The checks of definitions report those that do not fit. */
+const usersSchema = userSchema.extend({ containers: z.array(userSchema).default([]), run: userSchema.optional() });
+
+/** Apps, pods and jobs must not run as the users of release builds. */
+export function checkBuildUsers({ site, items, jobs }: DeclaredWork, report: DefinitionReport): void {
+    const reserved = reservedUsers(site);
+    const checkUser = (user: string | undefined, path: string): void => {
+        if (user === undefined || !reserved.includes(user)) return;
+        const message = `builds use this user: the task ${buildUserRisk}`;
+        const details = { value: user, fix: "use another user" };
+        if (site.taskUsers === "separate") report.refuse("BUILDS_USER_SHARED", path, message, details);
+        else report.warn("BUILDS_USER_SHARED", path, message, details);
+    };
+    for (const { definition, source } of [...items, ...jobs]) {
+        const users = usersSchema.safeParse(definition).data;
+        if (users === undefined || definition.id === storeAppId) continue;
+        checkUser(users.user, `${source}/user`);
+        users.containers.forEach(({ user }, index) => checkUser(user, `${source}/containers(${index})/user`));
+        checkUser(users.run?.user, `${source}/run/user`);
+    }
+}
 
 function checkNobody(site: SiteConfig, report: Report): void {
     const { builds } = site.workloads;

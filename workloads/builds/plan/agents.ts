@@ -5,6 +5,7 @@ import { mesosClientTls } from "../../../site/plan/mesosTls";
 import { principalSecret } from "../../../site/plan/principals";
 import { secretMark } from "../../../site/plan/secrets";
 import type { HostSpec, SecretPlan } from "../../../site/plan/types";
+import { zookeeperUrl } from "../../../site/plan/zookeeper";
 import type { SiteConfig } from "../../../site/schema";
 import { addEnvironment, addProgram } from "../../../site/workloads/hostProgram";
 import type { LauncherText } from "../program/launcher/settings";
@@ -15,7 +16,17 @@ import { listChainParts, listProductions } from "./chains";
 import { planJobs } from "./definitions";
 import { listDeliveries } from "./delivery";
 import { FRAMEWORK_NAME, launchesBuilds, launcherPaths, launchTokenSecret, principalOf, roleOf } from "./launcher";
-import { builderLogin, chainKeySecret, etc, keysDir, loginsFile, productionsFile, releaseTokenFile } from "./logins";
+import {
+    builderLogin,
+    chainKeySecret,
+    etc,
+    keysDir,
+    loginsFile,
+    productionsFile,
+    releaseTokenFile,
+    zookeeperFile,
+    zookeeperLogin,
+} from "./logins";
 import {
     checkCopiesDir,
     checkPasswordFile,
@@ -33,7 +44,12 @@ export const releaseTokenSecret = "builds-release-token";
 
 export function buildSecrets(site: SiteConfig): SecretPlan[] {
     if (site.workloads.builds === undefined) return [];
-    const names = [passwordSecret, releaseTokenSecret, ...(launchesBuilds(site) ? [launchTokenSecret] : [])];
+    const names = [
+        passwordSecret,
+        releaseTokenSecret,
+        zookeeperLogin.secret,
+        ...(launchesBuilds(site) ? [launchTokenSecret] : []),
+    ];
     // Campaigns declare their own keys.
     const keys = listDeliveries(site).map(([name]) => chainKeySecret(`delivery-${name}`));
     return [...[...names, ...keys].map((name) => ({ name, length: 32 })), ...checkSecrets(site)];
@@ -100,6 +116,8 @@ export function withBuildFiles(context: PlanContext, pool: string, spec: HostSpe
         freeMiB[store.dir] = store.freeMiB;
         files[loginsFile] = secretFile(owner, `${builderLogin.user}:${secretMark(passwordSecret)}\n${checkLogin}`);
         files[releaseTokenFile] = secretFile(owner, secretMark(releaseTokenSecret));
+        const login = `${zookeeperLogin.user}:${secretMark(zookeeperLogin.secret)}@`;
+        files[zookeeperFile] = secretFile(owner, zookeeperUrl(context.servers, store.zkPath, login));
         const parts = listChainParts(site);
         if (parts.length > 0) {
             directories[keysDir] = managedDirectory();

@@ -1,12 +1,13 @@
 /** Connects releases with the campaigns that use them. */
 import type { PlanContext } from "../../../site/plan/context";
-import type { WorkloadsPlan } from "../../../site/plan/types";
+import type { PoolPlan, WorkloadsPlan } from "../../../site/plan/types";
 import type { SiteConfig } from "../../../site/schema";
 import type { ReleaseUser } from "../../../site/workloads/needs";
 import { listNeeds } from "../../../site/workloads/workload";
 import type { ChainConfig } from "../program/settings";
 import { buildName } from "./definitions";
 import { listDeliveries } from "./delivery";
+import { zookeeperLogin } from "./logins";
 
 export interface NamedRelease {
     readonly release: string;
@@ -77,4 +78,11 @@ export function planChains({ site, hosts }: PlanContext): WorkloadsPlan["release
         if (builds.releases[named.release]?.waitFor?.includes(name) ?? true) chain.waitFor.push(name);
     }
     return Object.keys(chains).length === 0 ? undefined : chains;
+}
+
+export function planLedger({ site, servers }: PlanContext, pools: readonly PoolPlan[]): WorkloadsPlan["releaseLedger"] {
+    const store = site.workloads.builds?.store;
+    if (store === undefined) return undefined;
+    const agents = pools.flatMap((pool) => pool.agents).filter(({ host }) => host === store.host);
+    return { state: { servers, path: store.zkPath, ...zookeeperLogin }, agents };
 }

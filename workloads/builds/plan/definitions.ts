@@ -15,7 +15,7 @@ import hostProgram from "../program.json";
 import type { BuildsConfig } from "../schema";
 import type { BuildsPlan } from "../types";
 import { launchesBuilds, launcherPaths } from "./launcher";
-import { builderLogin, keysDir, loginsFile, productionsFile, releaseTokenFile } from "./logins";
+import { builderLogin, keysDir, loginsFile, productionsFile, releaseTokenFile, zookeeperFile } from "./logins";
 import {
     checkBuildName,
     checkCopiesDir,
@@ -162,6 +162,7 @@ function buildText(
         mirror: {
             url: `git://${address}:${store.gitPort}`,
             sources: mirror.sources,
+            replaces: mirror.replaces,
             dir: isCheck ? checkCopiesDir(config) : mirror.dir,
         },
         // Several heartbeats may be lost before the store gives a build up.
@@ -201,20 +202,6 @@ export function planJobs(config: BuildsConfig, site: SiteConfig, address: string
     });
 }
 
-/** The scheduled builds, whose runs the store watches. */
-function patrolSettings({ releases }: BuildsConfig): StoreText["patrol"] {
-    const jobs = Object.entries(releases).flatMap(([release, { builders, schedule }]) =>
-        schedule === undefined
-            ? []
-            : builders.map((builder) => ({
-                  job: buildJobId(release, builder),
-                  build: buildName(release, builder),
-                  startWithinSec: schedule.startWithinSec,
-              })),
-    );
-    return jobs.length === 0 ? undefined : { jobs };
-}
-
 function followSettings(config: BuildsConfig): StoreText["follow"] {
     const builds = listBuilds(config).flatMap(({ jobId, name, release: { follow } }) =>
         follow === undefined ? [] : { job: jobId, build: name, ...follow },
@@ -241,7 +228,6 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
             automatic: mirror.automatic ? undefined : false,
         },
         launcher: launchesBuilds(site) ? launcher : undefined,
-        patrol: patrolSettings(config),
         checks: checksSettings(
             config,
             domainUrl(site, STORE_PAGE) ?? `http://${storeAddress(config, plan)}:${store.statusPort}`,
@@ -251,6 +237,8 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
         ...(plan.workloads?.deliveries && { keysDir, productionsFile }),
         follow: followSettings(config),
         chains: plan.workloads?.releaseChains,
+        readers: config.readers,
+        zookeeperFile,
         tokenFile: releaseTokenFile,
     };
     return {

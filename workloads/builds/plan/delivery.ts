@@ -32,14 +32,13 @@ export const deliveryDir = (name: string, { dir }: DeclaredDelivery): string =>
 /** provider/host/packages.ts has their names on each system. */
 function listTools({ packages }: DeclaredDelivery): string[] {
     const hasRpm = packages?.formats.includes("rpm") === true;
-    const isSigned = packages?.signingKeyFile !== undefined;
     const needs = {
         tar: true,
         dpkg: packages?.formats.includes("deb") === true,
         "rpm-build": hasRpm,
         "createrepo-c": hasRpm,
-        "rpm-sign": hasRpm && isSigned,
-        gnupg: isSigned,
+        "rpm-sign": hasRpm,
+        gnupg: packages !== undefined,
     };
     return Object.entries(needs).flatMap(([name, isNeeded]) => (isNeeded ? name : []));
 }
@@ -54,6 +53,7 @@ function deliverySettings(name: string, config: DeclaredDelivery, builds: Builds
         dir: deliveryDir(name, config),
         statusPort,
         identity: { part: `delivery-${name}`, keyFile: keyFileOf(name) },
+        readers: config.readers ?? builds.readers,
         cvmfs,
         tarballs,
         packages,

@@ -4,6 +4,9 @@ export const etc = "/etc/mesos-builds";
 export const builderLogin = { user: "builder", passwordFile: `${etc}/password` };
 export const loginsFile = `${etc}/logins`;
 export const releaseTokenFile = `${etc}/release-token`;
+/** Has the address of the ledger in ZooKeeper, with the store's login. */
+export const zookeeperFile = `${etc}/zookeeper`;
+export const zookeeperLogin = { user: "builds", secret: "builds-zookeeper" };
 /** Has the key of each delivery and campaign. */
 export const keysDir = `${etc}/keys`;
 export const productionsFile = `${etc}/productions.json`;

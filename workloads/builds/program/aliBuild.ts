@@ -77,10 +77,16 @@ async function answerHook(socket: Socket, sources: BuildSources): Promise<void> 
     }
 }
 
-function writeHooks({ patienceSec, publicStores }: Build, folder: string, socket: string): void {
+function writeHooks({ patienceSec, publicStores, store }: Build, folder: string, socket: string): void {
     mkdirSync(join(folder, "hooks"));
     for (const [name, text] of Object.entries(HOOKS)) writeFileSync(join(folder, "hooks", `${name}.py`), text);
-    const stores = { record: RECORD, logs: "out/log", patience_sec: patienceSec, public_stores: publicStores };
+    const stores = {
+        record: RECORD,
+        logs: "out/log",
+        patience_sec: patienceSec,
+        public_stores: publicStores,
+        password_file: store.passwordFile,
+    };
     writeFileSync(join(folder, "hooks/settings.json"), JSON.stringify({ stores, recipes: { socket_path: socket } }));
 }
 
@@ -97,7 +103,12 @@ const listArguments = (build: Build, folder: string): string[] => [
     ],
     // Without --force-tracked, the folder `qa` would count as the sources of a package of that name.
     ...["-c", "recipes", "-w", "sw", "--force-tracked"],
-    ...["--remote-store", `rsync://${build.store.rsync}/store`, "--write-store", join(folder, "stage")],
+    ...[
+        "--remote-store",
+        `rsync://${build.store.user}@${build.store.rsync}/packages`,
+        "--write-store",
+        join(folder, "stage"),
+    ],
     ...Object.entries(build.environment).flatMap(([name, value]) => ["-e", `${name}=${value}`]),
     ...build.arguments,
     ...build.packages,

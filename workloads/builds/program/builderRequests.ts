@@ -11,7 +11,7 @@ const claimSchema = z.object({ run: nameSchema, build: nameSchema, task: z.strin
 export function builderRoutes(store: Store): Routes {
     async function readSigned<T>(c: HttpContext, schema: z.ZodType<T>): Promise<T & { readonly isCheck: boolean }> {
         const body = await c.req.text();
-        const user = findSigner(store.secretsFile, body, c.req.header(SIGNATURE_HEADER) ?? "");
+        const user = findSigner(store.config.secretsFile, body, c.req.header(SIGNATURE_HEADER) ?? "");
         if (user === undefined) refuse(403, "the signature is wrong");
         return { ...parseBody(schema, body), isCheck: user === CHECK_LOGIN.user };
     }

@@ -13,9 +13,8 @@ import { buildRelease, checkNextPull } from "./build";
 import { runDelivery } from "./delivery/main";
 import { tidyCopies } from "./git";
 import type { StoreLauncher } from "./launcher/storeLauncher";
-import { Patrol } from "./patrol";
 import { startFileServers, startPageServer } from "./serve";
-import { buildSchema, type PatrolConfig, storeSchema } from "./settings";
+import { buildSchema, storeSchema } from "./settings";
 import { Store } from "./store";
 
 const PROCESS_INTERVAL_MS = 500;
@@ -64,16 +63,11 @@ async function watchChain({ watcher, ledger }: Store): Promise<never> {
     }
 }
 
-function launchBuilds(store: Store, launcher: StoreLauncher, config: PatrolConfig | undefined): Promise<unknown> {
-    const patrol = config && new Patrol(config.jobs, launcher, store.findLaunchedRun.bind(store), logLine);
+function launchBuilds(store: Store, launcher: StoreLauncher): Promise<unknown> {
     return Promise.all([
         repeatForever(LAUNCHER_INTERVAL_MS, () => launcher.advance()),
-        patrol &&
-            repeatForever(config.everySec * 1000, () =>
-                patrol.checkRuns(Date.now()).catch((error: unknown) => logLine(messageOf(error))),
-            ),
         ...[...store.checkers, ...store.followers].map((queue) =>
-            repeatForever(QUEUES_INTERVAL_MS, () => queue.advance(launcher.forQueues)),
+            repeatForever(QUEUES_INTERVAL_MS, () => queue.advance(launcher)),
         ),
     ]);
 }
@@ -96,10 +90,11 @@ async function runStore(): Promise<void> {
     };
     process.on("SIGTERM", stopStore).on("SIGINT", stopStore);
     await Promise.all([
-        store.launcher && launchBuilds(store, store.launcher, config.patrol),
+        store.launcher && launchBuilds(store, store.launcher),
         repeatForever(config.mirror.everySec * 1000, () => store.mirror.fetchDeclared(stop.signal)),
         repeatForever(TIDY_INTERVAL_MS, () => store.mirror.tidy(stop.signal)),
         repeatForever(PROCESS_INTERVAL_MS, () => store.processRuns()),
+        repeatForever(PROCESS_INTERVAL_MS, () => store.watcher.saveChanges()),
         watchChain(store),
     ]);
 }

@@ -47,13 +47,13 @@ export function listObjections(releases: readonly PublishedRun[]): Objection[] {
 
 /** For `/status.json?brief`: without lists of packages, and without the runs that no longer matter. */
 export function abridgeStatus(status: StoreStatus): StoreStatus {
-    const { runs, releases = [] } = status;
+    const { runs, releases } = status;
     const disputed = new Set(listObjections(releases).map(({ release }) => release));
     const isServed = (run: PublishedRun): boolean => run.isLatest || run.deliveries.some(({ isLatest }) => isLatest);
     const recentReleases = [...groupBy(releases, ({ build }) => build).values()].flatMap((own) =>
         own.filter((run, age) => age < RECENT_RUNS || isServed(run) || run.standing === "held" || disputed.has(run)),
     );
-    const names = new Set([...recentReleases, ...(status.failedTags ?? [])].map(({ run }) => run));
+    const names = new Set([...recentReleases, ...status.failedTags].map(({ run }) => run));
     const recentRuns = [...groupBy(runs, ({ build }) => build).values()].flatMap((own) => {
         const last = findLastResult(own);
         return own.filter((run, age) => age < RECENT_RUNS || run === last || names.has(run.run));

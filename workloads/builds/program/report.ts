@@ -81,18 +81,7 @@ function formatLauncher({ runs, mishaps, schedules }: LauncherStatus): Html {
 }
 
 export function formatStorePage(status: StoreStatus): string {
-    const {
-        runs,
-        releases = [],
-        tags = [],
-        failedTags = [],
-        problems = [],
-        mirror,
-        checks,
-        launcher,
-        freeMiB,
-        troubles,
-    } = status;
+    const { runs, releases, tags, failedTags, problems, mirror, checks, launcher, freeMiB, troubles } = status;
     const published = new Map(releases.map((release) => [release.run, release]));
     const runRows = runs.map((run) => listRunCells(run, published.get(run.run)));
     const tagRows = tags.map(({ build, tag, run, attempts }) => [
@@ -185,7 +174,7 @@ ${formatSection(
 
 /** What the alerts read. */
 function listOutcomeMetrics(status: StoreStatus): Metric[] {
-    const { runs, releases = [], tags = [], failedTags = [], problems = [], chain, launcher } = status;
+    const { runs, releases, tags, failedTags, problems, chain, launcher } = status;
     const lastFailures = [...groupBy(runs, ({ build }) => build)].flatMap(([build, own]) =>
         build.startsWith(CHECK_PREFIX) ? [] : (findFailure(own) ?? []),
     );
@@ -223,12 +212,12 @@ function listOutcomeMetrics(status: StoreStatus): Metric[] {
             "Ways in which users do not get the release that was decided.",
             differences,
         ),
-        createMetric("gauge", "chain_held", "Whether the store holds all releases.", Number(chain?.hold !== undefined)),
+        createMetric("gauge", "chain_held", "Whether the store holds all releases.", Number(chain.hold !== undefined)),
         createMetric(
             "gauge",
             "chain_troubles",
-            "Deliveries and validations that give no signed answer.",
-            chain?.troubles.length ?? 0,
+            "ZooKeeper, deliveries and validations that do not answer.",
+            chain.troubles.length,
         ),
         createMetric(
             "gauge",

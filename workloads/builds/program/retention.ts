@@ -4,6 +4,12 @@ import { dirname, join } from "node:path";
 import * as z from "zod";
 import { selectKept } from "../../../clients/releases/selection";
 import type { PublishedRun } from "../../../clients/releases/types";
+import { messageOf } from "../../../programs/service/process";
+import type { Ledger } from "./chain/ledger";
+import type { StoreConfig } from "./settings";
+
+/** Without `keepReleases`, so many runs of each build are kept even on a full disk. */
+const MIN_KEPT = 5;
 
 const releaseSchema = z.object({
     run: z.string(),
@@ -70,4 +76,51 @@ export function removeOldReleases(
         rmSync(release.file);
     }
     return old.map(({ run }) => run);
+}
+
+export class Retention {
+    public isDue = true;
+    public troubles: readonly string[] = [];
+
+    public constructor(
+        private readonly ledger: Ledger,
+        private readonly config: Pick<StoreConfig, "dir" | "keepReleases" | "freeMiB">,
+        private readonly readFreeMiB: () => number,
+    ) {}
+
+    /** @param keep number of runs of each build */
+    private remove(keep: number, reason: string): void {
+        const { ledger } = this;
+        const runs = ledger.listBuilds().flatMap((build) => ledger.list(build));
+        const store = join(this.config.dir, "store");
+        for (const run of removeOldReleases(store, keep, runs, (old) => ledger.noteRemoval(old)))
+            ledger.log(`${run}: removed, because ${reason}`);
+        ledger.reconcile();
+    }
+
+    /** Deletes a tenth of the runs at a time, until twice `freeMiB` is free. */
+    private makeRoom(): void {
+        const { ledger } = this;
+        const counts = ledger.listBuilds().map((build) => ledger.list(build).filter(({ isStored }) => isStored).length);
+        let keep = Math.max(0, ...counts);
+        while (keep > MIN_KEPT && this.readFreeMiB() < 2 * this.config.freeMiB) {
+            keep = Math.floor(0.9 * keep);
+            this.remove(keep, "the disk is nearly full");
+        }
+    }
+
+    /** A failure becomes one of the {@link troubles}. */
+    public apply(): void {
+        const { keepReleases, freeMiB } = this.config;
+        if (!this.isDue || this.ledger.hold !== undefined) return;
+        try {
+            this.ledger.reconcile();
+            if (keepReleases !== undefined) this.remove(keepReleases, `keepReleases is ${keepReleases}`);
+            else if (this.readFreeMiB() < freeMiB) this.makeRoom();
+            this.isDue = false;
+            this.troubles = [];
+        } catch (error) {
+            this.troubles = [`old packages are not deleted: ${messageOf(error)}`];
+        }
+    }
 }

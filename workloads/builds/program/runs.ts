@@ -72,17 +72,21 @@ export const STATES = ["running", "published", "passed", "failed", "cancelled", 
 export type State = (typeof STATES)[number];
 
 /** What the store keeps of a run. */
-export interface RunRecord extends RunProgress, Partial<RunDetails> {
-    readonly state: State;
-    readonly message: string;
-    readonly endedAt?: number | undefined;
-    readonly recipes?: string | undefined;
-    readonly packages: readonly Package[];
+export const runRecordSchema = z.object({
+    ...progressSchema.shape,
+    ...detailsSchema.partial().shape,
+    state: z.enum(STATES),
+    message: z.string(),
+    endedAt: z.number().optional(),
+    recipes: z.string().optional(),
+    packages: z.array(packageSchema).readonly(),
     /** The same build may succeed if it is repeated at once. */
-    readonly again?: boolean | undefined;
+    again: z.boolean().optional(),
     /** It got its tag from the queue, and was not started by hand. @default false */
-    readonly isQueuedTag?: true | undefined;
-}
+    isQueuedTag: z.literal(true).optional(),
+});
+
+export type RunRecord = Readonly<z.output<typeof runRecordSchema>>;
 
 /** E.g. `O2 v1.2-1`: the requested packages, or else the one that was built last. */
 export function formatVersion(release: {

@@ -1,6 +1,6 @@
 /** The store's servers: rsync for packages, git for sources, and HTTP for pages and packages. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { lstatSync, readdirSync, writeFileSync } from "node:fs";
+import { lstatSync, readdirSync } from "node:fs";
 import type { Server } from "node:http";
 import { join } from "node:path";
 import { quoteForShell } from "../../../common/formats/shell";
@@ -8,6 +8,8 @@ import { startPage } from "../../../programs/pages/server";
 import { type HttpContext, PLAIN_TEXT, readPath, type Routes } from "../../../programs/service/routes";
 import { sendFile } from "../../../programs/service/sendFile";
 import { answerJson, statusRoutes } from "../../../programs/service/statusServer";
+import { hasToken } from "../../../programs/service/token";
+import { hideOutput, mayRead, refuseReader, writeRsyncConfig } from "./access";
 import { builderRoutes } from "./builderRequests";
 import { releaseRoutes } from "./chain/requests";
 import { putText } from "./delivery/files";
@@ -17,40 +19,8 @@ import { servedDir } from "./mirror";
 import { abridgeStatus } from "./outcomes";
 import packScript from "./pack.sh";
 import { formatRunPage, formatStoreMetrics, formatStorePage } from "./report";
-import { CHECK_LOGIN, type StoreConfig } from "./settings";
-import { CHECK_UPLOADS, type Store } from "./store";
-
-const formatUploadModule = (name: string, path: string, user: string, secretsFile: string): string => `[${name}]
-path = ${path}
-read only = no
-write only = yes
-auth users = ${user}
-secrets file = ${secretsFile}
-munge symlinks = yes
-incoming chmod = u+rwX
-refuse options = delete links hard-links devices specials
-`;
-
-/**
- * Everybody can read the store. With the password, builders can write to `incoming`, but not read from it.
- * @param isRoot whether this process runs as root: rsync would otherwise change to the user nobody, who cannot write
- */
-const formatRsyncConfig = (
-    { dir, ports, user, secretsFile }: StoreConfig,
-    isRoot = process.getuid?.() === 0,
-): string => `port = ${ports.rsync}
-use chroot = no
-${isRoot ? "uid = root\ngid = root\n" : ""}list = no
-max connections = 100
-lock file = ${dir}/rsyncd.lock
-
-[store]
-path = ${dir}/store
-read only = yes
-munge symlinks = no
-
-${formatUploadModule("incoming", `${dir}/incoming`, user, secretsFile)}
-${formatUploadModule(CHECK_LOGIN.module, `${dir}/${CHECK_UPLOADS}`, CHECK_LOGIN.user, secretsFile)}`;
+import type { StoreConfig } from "./settings";
+import type { Store, StoreStatus } from "./store";
 
 /** Paths of all files below a folder; links are ignored. */
 function listFiles(dir: string, prefix = ""): string[] {
@@ -62,14 +32,29 @@ function listFiles(dir: string, prefix = ""): string[] {
     });
 }
 
+const isReader = (c: HttpContext, { config, tokenFile, watcher }: Store): boolean =>
+    mayRead(
+        c,
+        config,
+        Object.keys(config.deliveries ?? {}).flatMap((name) => watcher.findKeyFile(`delivery-${name}`) ?? []),
+    ) ||
+    c.var.person !== undefined ||
+    hasToken(c, tokenFile);
+
+function readStatus(c: HttpContext, store: Store): StoreStatus {
+    const status = store.status();
+    return isReader(c, store) ? status : { ...status, runs: status.runs.map(hideOutput) };
+}
+
 /** `/results/RUN/`, `/results/RUN/run.json` or `/results/RUN/log/FILE` */
 function answerResult(c: HttpContext, store: Store): Response | Promise<Response> {
     const [, , name = "", ...rest] = readPath(c).split("/");
     const run = store.findRun(name);
     if (run === undefined) return c.notFound();
+    const [file, isAdmitted] = [rest.join("/"), isReader(c, store)];
+    if (file === "run.json") return answerJson(isAdmitted ? run : hideOutput(run));
+    if (!isAdmitted) return refuseReader(c);
     const folder = store.folderOf(run);
-    const file = rest.join("/");
-    if (file === "run.json") return answerJson(run);
     const files = listFiles(folder).filter((entry) => entry.startsWith("log/"));
     if (file === "") return c.html(formatRunPage(run, files, store.ledger.find(name)));
     // Only listed files are sent, so no path leads out of the folder.
@@ -78,19 +63,22 @@ function answerResult(c: HttpContext, store: Store): Response | Promise<Response
 
 const storeRoutes = (store: Store): Routes =>
     statusRoutes({
-        page: () => formatStorePage(store.status()),
-        status: (c) => (c.req.query("brief") === undefined ? store.status() : abridgeStatus(store.status())),
+        page: (c) => formatStorePage(readStatus(c, store)),
+        status: (c) =>
+            c.req.query("brief") === undefined ? readStatus(c, store) : abridgeStatus(readStatus(c, store)),
         metrics: () => formatStoreMetrics(store.status()),
         health: () => "keeps",
     })
         .route("/", builderRoutes(store))
         .route("/releases", releaseRoutes(store))
         .route("/launcher", launcherRoutes(store))
-        .get("/store/*", (c) => answerStorePath(c, store.pathTo("store")))
+        .get("/store/*", (c) => (isReader(c, store) ? answerStorePath(c, store.pathTo("store")) : refuseReader(c)))
         .get("/results/*", (c) => answerResult(c, store));
 
 export const startPageServer = (port: number, store: Store): Promise<Server> =>
     startPage({ port }, storeRoutes(store), {
+        // By default, the store has 256 MiB, which it shares with rsync and git.
+        limits: { unsentBytes: 16 * 1024 * 1024 },
         tokenFile: () => store.tokenFile,
         headers: { "WWW-Authenticate": 'Basic realm="releases"' },
     });
@@ -120,8 +108,7 @@ function prepareGitHome({ dir }: StoreConfig): string {
  * @param onEnd called when one of them ends
  */
 export function startFileServers(config: StoreConfig, onEnd: (message: string) => void): ChildProcess[] {
-    const rsyncConfig = join(config.dir, "rsyncd.conf");
-    writeFileSync(rsyncConfig, formatRsyncConfig(config));
+    const rsyncConfig = writeRsyncConfig(config);
     const servers: [string, string[]][] = [
         ["rsync", ["--daemon", "--no-detach", `--config=${rsyncConfig}`, "--log-file=/dev/null"]],
         ["git", ["daemon", ...gitDaemonArguments(config)]],

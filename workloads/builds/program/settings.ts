@@ -21,6 +21,10 @@ export const httpUrlSchema = z.string().regex(/^https?:\/\/[^\s/@?#]+(\/[^\s?#]*
     error: "must be an http or https URL without a login or a query",
 });
 
+export const networksSchema = z.array(
+    z.string().regex(z.regexes.cidrv4, { error: "must be a network such as 10.1.2.0/24" }),
+);
+
 export const refSchema = z
     .string()
     .regex(/^[A-Za-z0-9][A-Za-z0-9._/+-]*$/, { error: "must be a branch, a tag or a commit" });
@@ -29,8 +33,13 @@ export const mirrorSourcesSchema = z
     .record(z.string().regex(/^[a-z0-9][a-z0-9._+-]*$/, { error: "must be lower-case" }), urlSchema)
     .default({})
     .describe(
-        "Git repositories, including the recipes', by the name of their package in lower case. Builders read them only from the mirror, whichever URL the recipe has.",
+        "Git repositories, including the recipes', by the name of their package in lower case. Builders read them only from the mirror. A build fails if its recipe has another URL, unless `replaces` names that.",
     );
+
+export const replacesSchema = z
+    .record(z.string(), z.array(z.string().min(1)))
+    .optional()
+    .describe("By the name of a source, the other URLs in recipes for which it stands. Default: none.");
 
 const recipesSchema = z
     .strictObject({
@@ -84,7 +93,7 @@ export const storeFields = {
         .min(1)
         .optional()
         .describe(
-            "Number of published runs of each build whose packages are kept. Packages that only older runs use are deleted. Default: all are kept.",
+            "Number of published runs of each build whose packages are kept. Packages that only older runs use are deleted. Default: all, until less than `freeMiB` is free; then the oldest runs go, but the newest 5 of each build stay.",
         ),
     freeMiB: z
         .int()
@@ -128,6 +137,7 @@ export const buildSchema = z.strictObject({
         /** `git://host:port`. */
         url: z.string(),
         sources: mirrorSourcesSchema,
+        replaces: replacesSchema,
         /** Folder for this host's copies. */
         dir: plainPathSchema,
     }),
@@ -136,14 +146,10 @@ export const buildSchema = z.strictObject({
     patienceSec: z.number().min(1).default(1800),
 });
 
-/** Scheduled runs that are replaced if their host is lost. */
-const patrolSchema = z.object({
-    jobs: z.array(z.strictObject({ job: z.string(), build: nameSchema, startWithinSec: z.int().min(1) })),
-    everySec: z.number().min(0.1).default(10),
-});
-
 /** The rsync user and module with which checks upload their logs. They cannot publish. */
 export const CHECK_LOGIN = { user: "checker", module: "checks" } as const;
+/** Checks upload here. Nothing in it is ever published. */
+export const CHECK_UPLOADS = "checks/incoming";
 /** The names of the builds and runs of checks begin with it. Those of releases are in lower case. */
 export const CHECK_PREFIX = "PR.";
 
@@ -203,7 +209,7 @@ export const followFields = {
 const followSchema = z.strictObject({ job: z.string(), build: nameSchema, ...followFields });
 
 /** The campaigns that use a build's runs. */
-const chainSchema = z.strictObject({
+export const chainSchema = z.strictObject({
     /** Addresses of their pages, by name. */
     validations: z.record(z.string(), z.string()),
     /** Those that a run must pass to be released. */
@@ -212,11 +218,8 @@ const chainSchema = z.strictObject({
     pinned: z.array(z.string()),
 });
 
-/**
- * Settings that the store's app passes to the program. `up` installs the program before it changes the app, so `patrol`, `checks` and
- * `follow` ignore the fields of earlier versions.
- */
-export const storeSchema = z.strictObject({
+/** Settings that the store's app passes to the program. `up` installs the program before it changes the app, so earlier fields are ignored. */
+export const storeSchema = z.object({
     dir: plainPathSchema,
     ...storeFields,
     ports: z.strictObject({ rsync: z.int(), git: z.int(), page: z.int() }),
@@ -230,11 +233,14 @@ export const storeSchema = z.strictObject({
     }),
     /** Set if there are releases or checks. */
     launcher: z.strictObject({ settingsFile: plainPathSchema, tokenFile: plainPathSchema }).optional(),
-    patrol: patrolSchema.optional(),
     checks: checksSchema.optional(),
     follow: z.object({ builds: z.array(followSchema) }).optional(),
     /** By build. */
     chains: z.record(z.string(), chainSchema).optional(),
+    /** The networks that may read a private store. With them, it is private in any case. */
+    readers: networksSchema.optional(),
+    /** Has the `zk://` address of the ledger's second copy, with a login. @default - no decision is confirmed */
+    zookeeperFile: plainPathSchema.optional(),
     /** Has the release manager's token. */
     tokenFile: plainPathSchema.optional(),
     /** Addresses of the deliveries' pages, by name. */
@@ -249,7 +255,6 @@ export type ChainConfig = z.output<typeof chainSchema>;
 export type FollowConfig = z.output<typeof followSchema>;
 export type CheckConfig = z.output<typeof checkSchema>;
 export type ChecksConfig = z.output<typeof checksSchema>;
-export type PatrolConfig = z.output<typeof patrolSchema>;
 export type Build = z.output<typeof buildSchema>;
 /** Settings as they may be written: defaults may be omitted. */
 export type BuildText = z.input<typeof buildSchema>;

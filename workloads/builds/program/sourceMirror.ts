@@ -6,6 +6,7 @@ import * as z from "zod";
 import { ConcurrencyLimit } from "../../../common/concurrencyLimit";
 import type { CommandResult } from "../../../programs/service/command";
 import { writeText } from "../../../programs/service/files";
+import { isPrivate, markPrivate, writeRsyncConfig } from "./access";
 import { describeGitError, listRefs, markUsed, tidyCopies, updateCopy } from "./git";
 import { isPublicSource, MirrorLinks } from "./mirror";
 import { nameSchema, type StoreConfig, urlSchema } from "./settings";
@@ -140,11 +141,22 @@ export class SourceMirror {
             const result = await updateCopy(url, this.dir, name, { credentialFile, signal });
             // Not earlier: the copy may be from a time when the store had credentials.
             if (result.code === 0 && isPublic) this.links.publish(name);
+            if (result.code === 0 && !isPublic) await this.closeIfPrivate(name, url);
             return this.recordFetch({ name }, result);
         };
         const work = this.waitingFetches.get(name) ?? this.turns.refresh.run(fetchSource);
         this.waitingFetches.set(name, work);
         return work;
+    }
+
+    /** For a source that the store has just read. Its server is asked twice, because a single failure must not close the store for good. */
+    private async closeIfPrivate(name: string, url: string): Promise<void> {
+        const { config, log } = this.options;
+        const isPublic = (): Promise<boolean> => isPublicSource(url, config.mirror.credentialFile);
+        if (isPrivate(config) || (await isPublic()) || (await isPublic())) return;
+        markPrivate(config, `the source ${name} needs a login`);
+        writeRsyncConfig(config);
+        log(`${name} needs a login, so packages and logs are private from now on`);
     }
 
     private refsFile(url: string): string {
@@ -156,6 +168,7 @@ export class SourceMirror {
         const file = this.refsFile(url);
         markUsed(this.dir, automaticName(url));
         const result = await listRefs(url, this.dir, { credentialFile: this.options.config.mirror.credentialFile });
+        if (result.code === 0) await this.closeIfPrivate(automaticName(url), url);
         if (result.code === 0) writeText(file, result.text);
         const trouble = result.code === 0 ? undefined : describeGitError(result);
         return existsSync(file)

@@ -116,11 +116,22 @@ export class BuildSources {
         return tags;
     }
 
-    /** By the name of the package, or else by the URL: several packages may share a repository. */
+    /**
+     * By the URL: several packages may share a repository.
+     * @throws {BuildFailure} if the package's own entry has another URL. Its recipe may have moved to a fork.
+     */
     private findDeclared(name: string, url: string): string | undefined {
-        const { sources } = this.options.build.mirror;
-        if (Object.hasOwn(sources, name.toLowerCase())) return name.toLowerCase();
-        return Object.entries(sources).find(([, declared]) => bareUrl(declared) === bareUrl(url))?.[0];
+        const { sources, replaces = {} } = this.options.build.mirror;
+        const own = name.toLowerCase();
+        const matches = Object.entries(sources).flatMap(([source, declared]) =>
+            [declared, ...(replaces[source] ?? [])].some((other) => bareUrl(other) === bareUrl(url)) ? source : [],
+        );
+        if (!Object.hasOwn(sources, own)) return matches[0];
+        if (matches.includes(own)) return own;
+        throw new BuildFailure(
+            `the recipe of ${name} has the source ${maskPasswords(url)}, but mirror.sources.${own} is another repository: ` +
+                `change that entry, or add the recipe's URL to mirror.replaces.${own} if the entry stands for it`,
+        );
     }
 
     private isReplaced(name: string, url: string): boolean {
@@ -130,8 +141,6 @@ export class BuildSources {
     private async openSource(name: string, url: string): Promise<SourceRefs> {
         const declared = this.findDeclared(name, url);
         if (declared === undefined) return { refs: await this.openAutomatic(name, url) };
-        if (bareUrl(this.options.build.mirror.sources[declared] ?? "") !== bareUrl(url))
-            this.options.log(`${name} comes from mirror.sources.${declared} instead of ${maskPasswords(url)}`);
         const replacement = this.isReplaced(name, url) ? this.replacement : undefined;
         return {
             refs: await this.openCopy(name, replacement?.path ?? this.pathOf(declared)),

@@ -12,13 +12,14 @@ import { formatJson } from "../../../programs/service/statusServer";
 import { Decisions } from "./chain/decisions";
 import { Ledger } from "./chain/ledger";
 import { listProblems, type ReleaseProblem } from "./chain/problems";
+import { connectByFile, type InZooKeeper, LedgerReplica } from "./chain/replica";
 import { type QueuedTag, TagFollower } from "./chain/tags";
 import { ChainWatcher } from "./chain/watch";
 import { Checker, type TokenStatus } from "./checks/checker";
 import type { Check } from "./checks/queue";
 import { type LauncherStatus, StoreLauncher } from "./launcher/storeLauncher";
 import { findRefusal, publishRun, type Refusal } from "./publish";
-import { removeOldReleases } from "./retention";
+import { Retention } from "./retention";
 import {
     detailsSchema,
     progressSchema,
@@ -26,27 +27,28 @@ import {
     type RunDetails,
     type RunProgress,
     type RunRecord,
+    runRecordSchema,
     type RunResult,
     separateOldRuns,
 } from "./runs";
-import { CHECK_PREFIX, type StoreConfig } from "./settings";
+import { CHECK_PREFIX, CHECK_UPLOADS, type StoreConfig } from "./settings";
 import { SourceMirror, type SourceState } from "./sourceMirror";
 
 export interface StoreStatus {
     readonly version: string;
     /** Newest first. */
     readonly runs: readonly RunRecord[];
-    /** The newest published runs of each build and its latest one, newest first. Versions up to 1.2 lack it. */
-    readonly releases?: readonly PublishedRun[];
-    /** Followed tags that have not been built yet. Versions up to 1.2 lack it. */
-    readonly tags?: readonly QueuedTag[];
-    /** Followed tags that could not be built, with their last runs. Versions up to 1.3 lack it, and the next two. */
-    readonly failedTags?: readonly { readonly build: string; readonly tag: string; readonly run: string }[];
-    readonly problems?: readonly ReleaseProblem[];
-    /** Set while the store holds the chain, or cannot ask a part of it. These are among the `troubles` too. */
-    readonly chain?: { readonly hold?: string | undefined; readonly troubles: readonly string[] };
-    /** The latest decisions, and who asked for them. Versions up to 1.3 lack it. */
-    readonly requests?: readonly RecordedRequest[];
+    /** The newest published runs of each build and its latest one, newest first. */
+    readonly releases: readonly PublishedRun[];
+    /** Followed tags that have not been built yet. */
+    readonly tags: readonly QueuedTag[];
+    /** Followed tags that could not be built, with their last runs. */
+    readonly failedTags: readonly { readonly build: string; readonly tag: string; readonly run: string }[];
+    readonly problems: readonly ReleaseProblem[];
+    /** Why the store holds the chain, and which parts it cannot ask. These are among the `troubles` too. */
+    readonly chain: { readonly hold?: string | undefined; readonly troubles: readonly string[] };
+    /** The latest decisions, and who asked for them. */
+    readonly requests: readonly RecordedRequest[];
     readonly mirror: readonly SourceState[];
     /** Of open pull requests. */
     readonly checks: readonly Check[];
@@ -67,10 +69,10 @@ export interface StoreOptions {
     readonly freeMiB?: () => number;
     /** Memory of the store's task. @default no limit */
     readonly memMiB?: number;
+    /** @default - by the settings */
+    readonly inZooKeeper?: InZooKeeper;
 }
 
-/** Checks of pull requests upload here. Nothing in it is ever published. */
-export const CHECK_UPLOADS = "checks/incoming";
 const FOLDERS = ["store", "incoming", "publishing", "results", CHECK_UPLOADS] as const;
 
 const readDetails = (folder: string): Partial<RunDetails> =>
@@ -86,11 +88,10 @@ export class Store {
     public readonly checkers: readonly Checker[];
     /** Undefined if there are neither releases nor checks. */
     public readonly launcher: StoreLauncher | undefined;
+    private readonly retention: Retention;
     private readonly runs = new Map<string, RunRecord>();
     private readonly startMs: number;
     private isBusy = false;
-    private isRetentionDue = true;
-    private retentionTroubles: readonly string[] = [];
 
     public constructor(private readonly options: StoreOptions) {
         for (const folder of FOLDERS) mkdirSync(this.pathTo(folder), { recursive: true });
@@ -104,7 +105,10 @@ export class Store {
         });
         const ledger = new Ledger(config, log);
         this.ledger = ledger;
-        this.watcher = new ChainWatcher(ledger, config);
+        this.retention = new Retention(ledger, config, () => this.freeMiB());
+        const { inZooKeeper = config.zookeeperFile === undefined ? undefined : connectByFile(config.zookeeperFile) } =
+            options;
+        this.watcher = new ChainWatcher(ledger, inZooKeeper && new LedgerReplica(ledger, inZooKeeper), config);
         this.followers = (config.follow?.builds ?? []).map((follow) => {
             const file = this.pathTo("tags", `${follow.build}.json`);
             const readRefs = (): Promise<string> => this.mirror.readDeclaredRefs(follow.source);
@@ -132,16 +136,12 @@ export class Store {
         }
     }
 
-    public get secretsFile(): string {
-        return this.options.config.secretsFile;
+    public get config(): StoreConfig {
+        return this.options.config;
     }
 
     public get tokenFile(): string | undefined {
         return this.options.config.tokenFile;
-    }
-
-    public get launchTokenFile(): string | undefined {
-        return this.options.config.launcher?.tokenFile;
     }
 
     public pathTo(...names: string[]): string {
@@ -168,7 +168,7 @@ export class Store {
         const launcher = this.launcher?.status();
         const { ledger, watcher } = this;
         const { hold } = ledger;
-        troubles.push(...(launcher?.troubles ?? []), ...watcher.troubles, ...this.retentionTroubles);
+        troubles.push(...(launcher?.troubles ?? []), ...watcher.troubles, ...this.retention.troubles);
         for (const [name, report] of watcher.reports)
             troubles.push(...report.troubles.map((trouble) => `delivery ${name}: ${trouble}`));
         troubles.push(...[...this.checkers, ...this.followers].flatMap((part) => part.troubles));
@@ -231,7 +231,7 @@ export class Store {
                     this.discardCheckUpload(name, error),
                 );
             this.removeOldRuns();
-            this.applyRetention();
+            this.retention.apply();
         } finally {
             this.isBusy = false;
         }
@@ -307,6 +307,8 @@ export class Store {
 
     private async findRefusal(result: RunResult, folder: string): Promise<Refusal | undefined> {
         const required = this.options.config.freeMiB;
+        this.retention.isDue ||= this.freeMiB() < required;
+        this.retention.apply();
         const free = this.freeMiB();
         if (free < required)
             return { message: `the store has ${free} MiB of free space, and needs ${required}`, again: false };
@@ -327,7 +329,7 @@ export class Store {
         await publishRun(release, folder, this.pathTo("store"));
         this.ledger.add(release);
         this.closeRun(result, folder, { state: "published", message: "" });
-        this.isRetentionDue = true;
+        this.retention.isDue = true;
     }
 
     /** Keeps the run's record and logs, and deletes its tarballs. */
@@ -336,23 +338,15 @@ export class Store {
         folder: string,
         verdict: Pick<RunRecord, "state" | "message" | "again">,
     ): void {
-        const { build, run: name, architecture, host, task, stage, startedAt } = run;
-        const { packages = [], recipes, endedAt = this.currentMs() } = run as Partial<RunResult>;
-        const record: RunRecord = {
-            build,
-            run: name,
-            architecture,
-            host,
-            task,
-            stage,
-            startedAt,
-            packages,
-            recipes,
-            endedAt,
+        const name = run.run;
+        const record = runRecordSchema.parse({
+            packages: [],
+            endedAt: this.currentMs(),
+            ...run,
             ...readDetails(folder),
             ...verdict,
             isQueuedTag: this.followers.some(({ queue }) => queue[0]?.run === name) || undefined,
-        };
+        });
         rmSync(join(folder, "tars"), { recursive: true, force: true });
         writeText(join(folder, "run.json"), formatJson(record));
         const target = this.pathTo("results", name);
@@ -361,25 +355,6 @@ export class Store {
         renameDurably(folder, target);
         this.runs.set(name, record);
         this.options.log(`${name}: ${record.state}${record.message === "" ? "" : `: ${record.message}`}`);
-    }
-
-    private applyRetention(): void {
-        const { config, log } = this.options;
-        if (!this.isRetentionDue || this.ledger.hold !== undefined) return;
-        try {
-            this.ledger.reconcile();
-            if (config.keepReleases !== undefined) {
-                const runs = this.ledger.listBuilds().flatMap((build) => this.ledger.list(build));
-                const announce = (run: string): void => this.ledger.noteRemoval(run);
-                for (const run of removeOldReleases(this.pathTo("store"), config.keepReleases, runs, announce))
-                    log(`${run}: removed, because keepReleases is ${config.keepReleases}`);
-                this.ledger.reconcile();
-            }
-            this.isRetentionDue = false;
-            this.retentionTroubles = [];
-        } catch (error) {
-            this.retentionTroubles = [`old packages are not deleted: ${messageOf(error)}`];
-        }
     }
 
     private removeOldRuns(): void {

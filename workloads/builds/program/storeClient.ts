@@ -117,7 +117,9 @@ export class StoreClient {
         let mayBeLost = false;
         return this.retryUntilDefined(async () => {
             const record = await this.readRecord();
-            if (typeof record === "object") return record;
+            // A private store does not repeat the message of a failure.
+            if (typeof record === "object")
+                return record.state === "failed" ? { ...record, message: result.message } : record;
             if (record === "unreachable") mayBeLost = true;
             else if (mayBeLost) mayBeLost = (await uploadRun()) === undefined;
             return undefined;

@@ -145,12 +145,11 @@ const storeRoutes = (run: CampaignRun): Routes =>
     createRoutes()
         .get("/verdicts.json", (c) => {
             const verdicts = Object.fromEntries((run.status().verdicts ?? []).map((one) => [one.run, one]));
-            return run.follower?.source.copies.sign("verdicts", verdicts, readQuery(c)) ?? answerJson(verdicts);
+            return run.follower?.source.ledger.sign("verdicts", verdicts, readQuery(c)) ?? answerJson(verdicts);
         })
-        .get("/ledgers.json", (c, next) => run.follower?.source.copies.answer(readQuery(c)) ?? next())
         .get("/use.json", (c, next) => {
             const use = { run: run.follower?.campaign.assignment?.release.run };
-            return run.follower?.source.copies.sign("use", use, readQuery(c)) ?? next();
+            return run.follower?.source.ledger.sign("use", use, readQuery(c)) ?? next();
         });
 
 /** Everything is also below `/runs/ID/` of the current run. Relative links lead from there to `/runs/ID/runs/OTHER/`. */

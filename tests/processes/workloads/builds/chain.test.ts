@@ -45,7 +45,7 @@ async function startChain(bed: CampaignBed) {
         freeMiB: 0,
     });
     const delivery = new Delivery({ config, signal: stop.signal, log: () => undefined });
-    const server = await startHttpServer({ port }, deliveryRoutes(config.dir, delivery));
+    const server = await startHttpServer({ port }, deliveryRoutes(delivery));
     const build = () => farm.build(["Reco"], { qa: undefined, follow: { source: "reco", hasSchedule: false } });
     const launcher = {
         listRuns: () => Promise.resolve([]),
@@ -142,7 +142,7 @@ chainTest(
         chain.push("v3", "echo 3");
         chain.push("v4", "echo 3");
         await chain.awaitVerdict("v4", "waiting");
-        expect(await chain.decide("accept", "v3")).toMatchObject({ isAccepted: false });
+        expect(await chain.decide("accept", "v3")).toMatchObject({ outcome: "refused" });
         await bed.start();
         await chain.awaitVerdict("v4", "differs");
         expect(formatRuns(chain.list())).toMatch(

@@ -98,7 +98,6 @@ beforeAll(async () => {
     const verdictPort = await reservePort();
     page = `http://127.0.0.1:${ports.page}/`;
     const routes = createRoutes().get("*", async (c) => {
-        if (c.req.path === "/ledgers.json") return c.json([]);
         const { releases = [] } = await readStatus();
         const verdicts = releases.map(({ run }) => [run, { state: "passed" }]);
         return c.json(Object.fromEntries(verdicts) as object);

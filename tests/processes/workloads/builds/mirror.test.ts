@@ -7,6 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runCommand } from "../../../../programs/service/command";
+import { isPrivate } from "../../../../workloads/builds/program/access";
 import { fetchFromMirror, isPublicSource } from "../../../../workloads/builds/program/mirror";
 import { gitDaemonArguments } from "../../../../workloads/builds/program/serve";
 import { storeSchema } from "../../../../workloads/builds/program/settings";
@@ -87,6 +88,8 @@ test("a new password applies without a restart, and errors do not show a key", a
     expect((await fetchWith("first")).text).toContain("not exported: /closed");
     expect((await fetchWith("second")).code).toBe(0);
 });
+
+test("it makes the store private", () => expect(isPrivate(store.config)).toBe(true));
 
 test("a source that becomes private is withdrawn", async () => {
     needsLogin.add("open");

@@ -29,12 +29,12 @@ afterAll(() => {
     upstream.stop();
 });
 
-test("a declared source stands for its package whatever the recipe's URL, and for no other", async () => {
-    const run = await farm.build(["Readout"]);
-    expect(farm.outputOf(run)).toBe("ReadoutReadoutCard");
-    expect(farm.logOf(run, "sources.log")).toBe(
-        `Readout comes from mirror.sources.readout instead of ${urlOf("elsewhere/readout.git")}`,
+test("a declared source stands for another URL in its package's recipe only if it names that, and for no other package", async () => {
+    expect(farm.outputOf(await farm.build(["Readout"]))).toMatch(
+        /^failed: .*mirror\.sources\.readout is another repository/,
     );
+    const mirror = { ...farm.optionsOf(["Readout"]).build.mirror, replaces: { readout: [urlOf("elsewhere/readout")] } };
+    expect(farm.outputOf(await farm.build(["Readout"], { mirror }))).toBe("ReadoutReadoutCard");
 });
 
 test("a recipe that runs git itself gets the copy of exactly the repository that it names", async () => {

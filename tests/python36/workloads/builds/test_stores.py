@@ -54,7 +54,8 @@ def stage(monkeypatch: pytest.MonkeyPatch, commands: Commands, clock: Clock) -> 
     )
     monkeypatch.setitem(sys.modules, "alibuild_helpers", SimpleNamespace(sync=sync))
     monkeypatch.setitem(sys.modules, "requests", SimpleNamespace())
-    importlib.import_module("stores").install(record="", logs="", patience_sec=30, public_stores=[])
+    stores = importlib.import_module("stores")
+    stores.install(record="", logs="", patience_sec=30, public_stores=[], password_file="/dev/null")
     fake = Stage(sync.RsyncRemoteSync("rsync://store.invalid/store", "work"))
     commands.programs["rsync"] = fake.answer_rsync
     yield fake

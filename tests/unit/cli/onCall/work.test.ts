@@ -20,6 +20,15 @@ import { reportBuilds } from "../../../../workloads/builds/status";
 import { liveApp, liveJob } from "../../../fakes/completeAnswers";
 import { bigSite } from "../status/samples";
 
+const RUN = {
+    run: "r",
+    architecture: "slc9_x86-64",
+    host: "w1",
+    stage: "qa",
+    startedAt: 60_000,
+    message: "",
+    packages: [],
+};
 const checked = { instances: 2, healthChecks: [{}], tasksRunning: 2 };
 const deploying = { deployments: [{ id: "d" }], version: "2" };
 
@@ -134,10 +143,17 @@ describe("the work of the examples", () => {
         [["lost"], "failing", "lost at 1970-01-01 00:01 UTC"],
     ])("a build with the runs %p is %s", (states, expected, text) => {
         const { name, describe } = find("build");
-        const runs = states.map((state) => ({ build: name, state, stage: "qa", host: "w1", startedAt: 60_000 }));
-        expect(describe({ runs: [{ build: "other", state: "failed" }, ...runs] })).toMatchObject({
+        const runs = states.map((state) => ({ ...RUN, build: name, state }));
+        expect(describe({ runs: [{ ...RUN, build: "other", state: "failed" }, ...runs] })).toMatchObject({
             state: expected,
             text,
+        });
+    });
+
+    test("a status that lacks a field is unknown, not empty", () => {
+        expect(find("build").describe({ runs: [{ ...RUN, state: "failed" }] })).toEqual({
+            state: "unknown",
+            text: "its status has no valid runs.0.build",
         });
     });
 
@@ -149,7 +165,7 @@ describe("the work of the examples", () => {
         [{ state: "lost" }, "the last run was lost at 1970-01-01 00:01 UTC, in the stage qa"],
     ])("the problem of a build with the run %j says what is wrong", (fields, problem) => {
         const { name, describe } = find("build");
-        expect(describe({ runs: [{ build: name, stage: "qa", startedAt: 60_000, ...fields }] })).toMatchObject({
+        expect(describe({ runs: [{ ...RUN, build: name, ...fields }] })).toMatchObject({
             problem,
         });
     });

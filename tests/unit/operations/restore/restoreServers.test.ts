@@ -7,7 +7,7 @@ import { controlHolds } from "../../../../operations/restore/catchUp/holds";
 import { removeSettings } from "../../../../operations/restore/catchUp/registry";
 import { controlService, finishRestore, HostDownError, installCopy } from "../../../../operations/rescue/hosts";
 import { endFrameworks, forgetMasters, removeLostAgents } from "../../../../operations/restore/masters";
-import { reclaimPaths } from "../../../../operations/rescue/owners";
+import { markIncomplete, reclaimPaths } from "../../../../operations/rescue/owners";
 import { Progress } from "../../../../operations/rescue/progress";
 import { forgetOriginal } from "../../../../operations/restore/rehearsal/copy";
 import { deployRest } from "../../../../operations/restore/phases/finish";
@@ -35,7 +35,7 @@ jest.mock("../../../../operations/rescue/hosts", () => ({
 jest.mock("../../../../operations/restore/masters", () =>
     mockFunctions("connectToMasters", "endFrameworks", "forgetMasters", "removeLostAgents"),
 );
-jest.mock("../../../../operations/rescue/owners", () => mockFunctions("reclaimPaths"));
+jest.mock("../../../../operations/rescue/owners", () => mockFunctions("markIncomplete", "reclaimPaths"));
 jest.mock("../../../../operations/restore/rehearsal/copy", () => mockFunctions("forgetOriginal"));
 jest.mock("../../../../operations/restore/phases/finish", () =>
     mockFunctions("restoreDataOnRunningSite", "refreshWork", "deployRest", "claimStore", "removeMarks"),
@@ -243,6 +243,14 @@ test.each([undefined, "east"])(
         expect(progress.results).toEqual(["zookeeper: from monday, 10 min old", "registry: from monday, 10 min old"]);
     },
 );
+
+test("only a ZooKeeper from a backup is marked as incomplete", async () => {
+    jest.mocked(markIncomplete).mockClear();
+    await restore({ zookeeper: stopped });
+    expect(markIncomplete).not.toHaveBeenCalled();
+    await restore({ zookeeper: resumed, isHeld: true });
+    expect(markIncomplete).toHaveBeenCalledTimes(1);
+});
 
 test.each<[string, Course, string[]]>([
     ["runs", {}, ["refresh"]],

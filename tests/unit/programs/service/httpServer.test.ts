@@ -110,6 +110,22 @@ test("drops a client that piles up requests", async () => {
     expect(handle).toHaveBeenCalledTimes(1);
 });
 
+test("drops its oldest slow readers when too many bytes wait, and serves the next client", async () => {
+    const body = "x".repeat(20_000_000);
+    const accepted: Socket[] = [];
+    await serve((c) => c.text(readPath(c) === "/large" ? body : "small"), { unsentBytes: 2.5 * body.length });
+    server.on("connection", (socket: Socket) => accepted.push(socket));
+    const readers = [];
+    for (let count = 0; count < 4; count++) {
+        readers.push(openSocket());
+        readers[count]?.write(get("/large"));
+        await once(readers[count] as Socket, "readable");
+    }
+    expect(await exchange(get("/"))).toMatch(/small$/);
+    expect(accepted.slice(0, 4).map(({ destroyed }) => destroyed)).toEqual([true, true, false, false]);
+    for (const reader of readers) reader.destroy();
+});
+
 test("limits the connections of one client until it closes one", async () => {
     await serve(echo, { connectionsPerClient: 1 });
     const first = openSocket();

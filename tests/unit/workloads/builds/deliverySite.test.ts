@@ -10,7 +10,7 @@ const PATH = "workloads.builds.deliveries";
 const example = readFileSync(join(__dirname, "../../../../tests/sites/Pulumi.builds.yaml"), "utf8");
 const common = { host: "store1", releases: ["daily"] };
 const grid = { ...common, user: "librarian", cvmfs: { repository: "sw.example.org" } };
-const packages = { formats: ["rpm"], name: "sw", signingKeyFile: "/etc/sw.key" };
+const packages = { formats: ["rpm"], name: "sw" };
 
 const siteWith = (changes: object = {}): Tree =>
     changed(

@@ -13,6 +13,7 @@ import {
     type StoreText,
 } from "../../../../workloads/builds/program/settings";
 import { Store } from "../../../../workloads/builds/program/store";
+import { MemoryEnsemble } from "../../../fakes/zooKeeperSession";
 import { findAliBuild } from "../../../support/aliBuild";
 import { isListening, reservePort } from "../../../support/ports";
 import { until } from "../../../support/until";
@@ -100,7 +101,14 @@ export async function startFarm(
         checks,
         ...settings,
     });
-    const store = new Store({ config, version: "test", log: () => undefined, memMiB: 256 });
+    const store = new Store({
+        config,
+        version: "test",
+        log: () => undefined,
+        memMiB: 256,
+        inZooKeeper: new MemoryEnsemble().connect,
+    });
+    await store.watcher.saveChanges();
     const page = await startPageServer(ports.page, store);
     const servers = startFileServers(config, () => undefined);
     await Promise.all([waitForPort(ports.rsync), waitForPort(ports.git), store.processRuns()]);

@@ -375,12 +375,11 @@ test("a verdict from before a retry does not count", () => {
 test("a copy adds what is later, but never takes a withdrawal back", () => {
     const ledger = open("a");
     const [first, second] = [publish(ledger, 1), publish(ledger, 2)];
-    const older = ledger.describe(build);
     decideOn(ledger, first, by("withdraw"));
-    expect(ledger.lacks(older)).toBe(false);
     const runs = ledger
         .entriesOf(build)
         .map((entry) => ({ ...entry, decision: undefined, isReleased: true, revision: 9 }));
-    expect(ledger.recover({ build, runs, tags: [] })).toEqual([second, first]);
+    ledger.recover(runs, [], "ZooKeeper");
+    expect(log.at(-1)).toBe(`recovered from ZooKeeper: ${second}, ${first}`);
     expect(ledger.list(build).map(({ standing }) => standing)).toEqual(["released", "withdrawn"]);
 });

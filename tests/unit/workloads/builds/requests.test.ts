@@ -26,6 +26,7 @@ async function withdraw(query: string, sender: Sender): Promise<unknown[]> {
         tokenFile,
         ledger: { findEntry: () => ({}) },
         decisions: { decide: (_action: string, _run: object, { by }: { by: string }) => (names.push(by), [200, ""]) },
+        watcher: { confirm: (outcome: unknown) => outcome },
         requests: new RequestLog(logFile, () => undefined),
     };
     const routes = createRoutes()

@@ -47,14 +47,6 @@ test("a job's settings are valid for its program and contain no secret", () => {
     expect(JSON.stringify(job)).not.toContain("@@secret");
 });
 
-test("the store watches scheduled builds", () => {
-    const { env } = planned(example()).store.definition as { env: { MESOS_BUILDS_STORE: string } };
-    expect(storeSchema.parse(JSON.parse(env.MESOS_BUILDS_STORE)).patrol?.jobs).toEqual([
-        { job: "builds.daily.el9", build: "daily.el9", startWithinSec: 7200 },
-        { job: "builds.daily.el9-arm", build: "daily.el9-arm", startWithinSec: 7200 },
-    ]);
-});
-
 test("the store starts with the settings of version 1.4, which its app has until `up` changes it", () => {
     const state = parseExport(readFileSync(join(__dirname, "../../../released/c46d03b/lab/stack-export.json"), "utf8"));
     const { env } = findDeployedDefinition({ resources: () => state }, "/builds/store") as {
@@ -95,6 +87,7 @@ test("only builders and the store's host get programs, folders and a password, w
     expect(secrets(store1)).toEqual([
         ["/etc/mesos-builds/logins", "0600", "mesos-store", "builds-password"],
         ["/etc/mesos-builds/release-token", "0600", "mesos-store", "builds-release-token"],
+        ["/etc/mesos-builds/zookeeper", "0600", "mesos-store", "builds-zookeeper"],
         ["/etc/mesos-builds/launcher.json", "0644", "root"],
         ["/etc/mesos-builds/mesos-secret", "0600", "mesos-store", "principal-builds"],
         ["/etc/mesos-builds/launch-token", "0600", "mesos-store", "builds-launch-token"],
@@ -252,7 +245,8 @@ describe("checks of pull requests", () => {
         });
         const tokens = [{ check: "o2", isRefused: true }];
         const status = { version: "", runs: [], mirror: [], checks: [], tokens, freeMiB: 0, troubles: [] };
-        expect(formatStoreMetrics(status)).toContain('builds_token_refused{check="o2"} 1');
+        const chain = { releases: [], tags: [], failedTags: [], problems: [], requests: [], chain: { troubles: [] } };
+        expect(formatStoreMetrics({ ...status, ...chain })).toContain('builds_token_refused{check="o2"} 1');
         expect(read("pulumi-mesos.rules.yml")).toContain("expr: builds_token_refused > 0");
     });
 
@@ -275,6 +269,7 @@ describe("checks of pull requests", () => {
             [
                 "logins mesos-store 0600",
                 "release-token mesos-store 0600",
+                "zookeeper mesos-store 0600",
                 "secret-forge-token mesos-store 0600",
                 "mesos-secret mesos-store 0600",
                 "launch-token mesos-store 0600",

@@ -29,7 +29,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-const openStore = (settings: object = {}, free = 1000): Store =>
+const openStore = (settings: object = {}, freeMiB = (): number => 1000): Store =>
     new Store({
         config: storeSchema.parse({
             ...{ dir, ports: { rsync: 1, git: 2, page: 3 }, user: "b", secretsFile: "/s", freeMiB: 100, lostSec: 60 },
@@ -39,7 +39,7 @@ const openStore = (settings: object = {}, free = 1000): Store =>
         version: "test",
         log: () => undefined,
         now: () => now,
-        freeMiB: () => free,
+        freeMiB,
     });
 
 const digest = (text: string): string => createHash("sha256").update(text).digest("hex");
@@ -194,11 +194,30 @@ test("a build is repeated if another one has published a different package with 
 
 test("nothing is published without free space", async () => {
     uploadRun("r1", { zlib: "z" });
-    const store = openStore({}, 99);
+    const store = openStore({}, () => 99);
     await store.processRuns();
     expect(store.findRun("r1")).toMatchObject({ state: "refused", again: false });
     expect(store.status().troubles).toEqual(["only 99 MiB are free: nothing is published"]);
     expect(links()).toEqual([]);
+});
+
+test("by default, the oldest packages make room on a full disk, but the newest five runs stay", async () => {
+    const names = Array.from({ length: 12 }, (_, index) => `p${10 + index}`);
+    const listPresent = (): string[] => names.filter((name) => existsSync(link(name)));
+    let diskMiB = 550;
+    const store = openStore({}, () => diskMiB - 50 * listPresent().length);
+    const counts = [];
+    for (const name of names) {
+        now += 1000;
+        uploadRun(`run-${name}`, { [name]: name });
+        await store.processRuns();
+        counts.push(listPresent().length);
+    }
+    expect([counts, listPresent()[0]]).toEqual([[1, 2, 3, 4, 5, 6, 7, 8, 9, 7, 8, 9], "p13"]);
+    diskMiB = 250;
+    uploadRun("late", { late: "late" });
+    await store.processRuns();
+    expect([listPresent(), store.findRun("late")?.state]).toEqual([names.slice(-5), "refused"]);
 });
 
 describe("a run without reports", () => {

@@ -2,7 +2,6 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LedgerCopies } from "../../../../programs/service/ledgerCopies";
 import { createEntry, LedgerFiles } from "../../../../workloads/builds/program/chain/ledgerFiles";
 import { putText } from "../../../../workloads/builds/program/delivery/files";
 import { Series } from "../../../../workloads/campaigns/program/releases/series";
@@ -11,7 +10,7 @@ const [build, run] = ["daily.el9", "r1"];
 const CLEAN = "no retries are left; the cause: exit status 3";
 const outcome = { state: "failed", text: `${CLEAN}: no login; password=s3cret` } as const;
 const entry = {
-    ...createEntry({ build, run, endedAt: 1, packages: [] }, undefined, false),
+    ...createEntry({ build, run, endedAt: 1, packages: [] }, false),
     verdicts: { physics: outcome },
 };
 
@@ -25,11 +24,6 @@ test("the ledger is read without the line", () => {
     const files = new LedgerFiles(dir);
     files.writeEntry(entry);
     expect(files.readEntries()).toMatchObject([{ verdicts: { physics: { state: "failed", text: CLEAN } } }]);
-});
-
-test("a copy of the ledger is read without the line", () => {
-    putText(join(dir, `${build}.json`), JSON.stringify({ build, digest: "", runs: [entry], tags: [] }));
-    expect(new LedgerCopies({ store: "" }, dir).find(build)?.runs[0]?.verdicts["physics"]?.text).toBe(CLEAN);
 });
 
 test("a validation's trials are read without the line", () => {

@@ -4,7 +4,6 @@ import {
     type BuildLedger,
     type Entry,
     isWithdrawn,
-    type LedgerCopy,
     mergeEntries,
     mergeTags,
     standingOf,
@@ -17,10 +16,12 @@ import {
     type TagRecord,
     type Verdict,
 } from "../../../../clients/releases/types";
+import { abbreviateList } from "../../../../common/wording";
 import { sha256Of } from "../../../../programs/service/files";
 import { isCandidate } from "../delivery/release";
 import type { ChainConfig, FollowConfig, StoreConfig } from "../settings";
-import { createEntry, digestContents, findTag, LedgerFiles, type ReleaseRecord } from "./ledgerFiles";
+import { convertEntries } from "./conversion";
+import { createEntry, digestContents, LedgerFiles, type ReleaseRecord } from "./ledgerFiles";
 import { applyChain, findDoubts, queueFirstReference, queueFor } from "./rules";
 import { listSuccession, positionAfter } from "./succession";
 
@@ -29,17 +30,19 @@ const NO_CHAIN: ChainConfig = { validations: {}, waitFor: [], pinned: [] };
 export class Ledger {
     /** What the deliveries last reported, by run. */
     public deliveries: ReadonlyMap<string, readonly Delivered[]> = new Map();
-    /** Why it may lack something that others know. Meanwhile, only withdrawals change it. */
+    /** Why it may lack something. Meanwhile, only withdrawals change it. */
     public hold: string | undefined;
+    /** Counts the changes that this process has made. */
+    public changes = 0;
+    /** The run of each production. */
+    public uses: Readonly<Record<string, string>>;
     public readonly files: LedgerFiles;
-    private readonly entries = new Map<string, Entry>();
+    private readonly entries: Map<string, Entry>;
     /** By build. */
     private readonly tags: Map<string, readonly TagRecord[]>;
-    /** The run of each production. */
-    private uses: Readonly<Record<string, string>>;
     private stored = new Set<string>();
-    /** Changed while the ledger was read. They are written before any other change. */
-    private readonly migrated: Entry[] = [];
+    /** From an earlier version. They are written before any other change. */
+    private readonly converted: Entry[];
 
     /** Only reads, because another store may still be at work. */
     public constructor(
@@ -49,29 +52,20 @@ export class Ledger {
         this.files = new LedgerFiles(config.dir);
         this.tags = this.files.readTags();
         this.uses = this.files.readUses();
-        for (const entry of this.files.readEntries()) {
-            const follow = entry.revision === 0 ? this.followOf(entry.build) : undefined;
-            const record = follow && this.files.readRecord(entry.build, entry.run);
-            this.entries.set(entry.run, record ? { ...entry, tag: findTag(record, follow) } : entry);
-        }
-        this.readStored(true);
-        for (const build of this.listBuilds()) {
-            const former = this.files.keepFormerLatest(this.entriesOf(build), this.followOf(build)?.tags);
-            if (former === undefined) continue;
-            this.entries.set(former.run, former);
-            this.migrated.push(former);
-        }
+        const entries = this.files.readEntries();
+        this.converted = convertEntries(entries, this.files, (build) => this.followOf(build));
+        this.entries = new Map([...entries, ...this.converted].map((entry) => [entry.run, entry]));
+        this.readStored();
     }
 
-    /** @param mayBeOld up to version 1.2, runs had no entries, and all were released. Any other run without one is validated again. */
-    private readStored(mayBeOld: boolean): void {
+    /** A run that has lost its entry is validated again. */
+    private readStored(): void {
         const stored = this.files.listStored();
         this.stored = new Set(stored.map(({ run }) => run));
         for (const { build, run } of stored) {
             if (this.entries.has(run) || this.files.isDamaged(run)) continue;
             const record = this.files.readRecord(build, run);
-            if (record !== undefined)
-                this.entries.set(run, createEntry(record, this.followOf(build), mayBeOld && record.tag === undefined));
+            if (record !== undefined) this.entries.set(run, createEntry(record, false));
         }
     }
 
@@ -103,10 +97,11 @@ export class Ledger {
     }
 
     private write(entry: Entry): void {
-        for (const former of this.migrated) this.files.writeEntry(former);
-        this.migrated.length = 0;
+        for (const former of this.converted) this.files.writeEntry(former);
+        this.converted.length = 0;
         this.files.writeEntry(entry);
         this.entries.set(entry.run, entry);
+        this.changes++;
     }
 
     /** Call {@link settle} afterwards. */
@@ -115,14 +110,19 @@ export class Ledger {
             this.write({ ...entry, revision: entry.revision + 1 });
     }
 
+    public tagsOf(build: string): readonly TagRecord[] {
+        return this.tags.get(build) ?? [];
+    }
+
     public findTag(build: string, tag: string): TagRecord | undefined {
-        return this.tags.get(build)?.find((record) => record.tag === tag);
+        return this.tagsOf(build).find((record) => record.tag === tag);
     }
 
     public saveTag(build: string, record: TagRecord): void {
-        const others = (this.tags.get(build) ?? []).filter(({ tag }) => tag !== record.tag);
-        this.files.writeTags(build, [...others, record]);
-        this.tags.set(build, [...others, record]);
+        const records = [...this.tagsOf(build).filter(({ tag }) => tag !== record.tag), record];
+        this.files.writeTags(build, records);
+        this.tags.set(build, records);
+        this.changes++;
     }
 
     /** The runs of tags, newest first, except those that were lost before their verdicts. */
@@ -137,7 +137,7 @@ export class Ledger {
 
     /** The tags that could not be built, and are not withdrawn. */
     public listFailedTags(build: string): TagRecord[] {
-        const records = (this.tags.get(build) ?? []).filter(({ withdrawal }) => withdrawal === undefined);
+        const records = this.tagsOf(build).filter(({ withdrawal }) => withdrawal === undefined);
         const built = new Set(records.length === 0 ? [] : this.listBuilt(build).map(({ tag }) => tag));
         return records.filter(({ tag }) => !built.has(tag));
     }
@@ -175,16 +175,12 @@ export class Ledger {
         return build === undefined ? undefined : this.list(build).find((other) => other.run === run);
     }
 
-    public digestOf(build: string): string {
-        return sha256Of(JSON.stringify([build, this.entriesOf(build), this.tags.get(build)])).slice(0, 16);
-    }
-
     public describe(build: string): BuildLedger {
         return {
             build,
-            digest: this.digestOf(build),
+            digest: sha256Of(JSON.stringify([build, this.entriesOf(build), this.tagsOf(build)])).slice(0, 16),
             runs: this.list(build),
-            tags: this.tags.get(build) ?? [],
+            tags: this.tagsOf(build),
             succession: isCandidate({ build }) ? [] : this.successionOf(build),
             failedTags: this.listFailedTags(build),
             hold: this.hold,
@@ -193,9 +189,8 @@ export class Ledger {
 
     /** Without a change of its sources, the next nightly build would bring a withdrawn run back. @returns why it must not be published */
     public findRefusal(record: ReleaseRecord): string | undefined {
-        const tag = findTag(record, this.followOf(record.build));
-        if (tag !== undefined && this.findTag(record.build, tag)?.withdrawal !== undefined)
-            return `its tag ${tag} was withdrawn`;
+        const { tag = "" } = record;
+        if (this.findTag(record.build, tag)?.withdrawal !== undefined) return `its tag ${tag} was withdrawn`;
         const contents = digestContents(record);
         const twins = this.entriesOf(record.build).filter((entry) => entry.contents === contents);
         const twin = twins.every(isWithdrawn) ? twins[0] : undefined;
@@ -207,7 +202,7 @@ export class Ledger {
         const { build, run } = record;
         const { validations, waitFor } = this.chainOf(build);
         const isReleased = waitFor.length === 0;
-        const entry = createEntry(record, this.followOf(build), isReleased);
+        const entry = createEntry(record, isReleased);
         // Whatever its builder's clock said, it comes after those that users have. Only validated nightly builds keep the order of their starts.
         const last = isReleased || entry.tag !== undefined ? positionAfter(this.entriesOf(build)) : undefined;
         if (!this.entries.has(run))
@@ -231,45 +226,44 @@ export class Ledger {
     /** @param uses the run of each production */
     public updateUses(update: (uses: Readonly<Record<string, string>>) => Record<string, string>): void {
         const uses = update(this.uses);
-        if (!isDeepStrictEqual(uses, this.uses)) this.files.writeUses(uses);
+        if (isDeepStrictEqual(uses, this.uses)) return;
+        this.files.writeUses(uses);
         this.uses = uses;
+        this.changes++;
     }
 
     /** Notices deleted records, follows changed settings, and completes what a crash has interrupted. */
     public reconcile(): void {
-        this.readStored(false);
+        this.readStored();
         for (const build of this.listBuilds()) this.settle(build);
     }
 
-    /** Whether a copy has something that {@link recover} would take over. */
-    public lacks({ build, runs, tags }: LedgerCopy): boolean {
-        const addsTo = <T>(own: T | undefined, other: T, merge: (own: T | undefined, other: T) => T): boolean =>
-            merge(own, other) !== own;
-        return (
-            runs.some((entry) => addsTo(this.entries.get(entry.run), entry, mergeEntries)) ||
-            tags.some((record) => addsTo(this.findTag(build, record.tag), record, mergeTags))
-        );
-    }
-
-    /** Takes over what a copy has in addition. @returns the runs and tags about which it has learned something */
-    public recover({ build, runs, tags }: Omit<LedgerCopy, "digest">): string[] {
+    /** Takes over what another place knows in addition. */
+    public recover(
+        entries: readonly Entry[],
+        tags: readonly { readonly build: string; readonly record: TagRecord }[],
+        place: string,
+    ): void {
         const learned: string[] = [];
-        for (const record of tags) {
+        if (entries.some(({ run }) => !this.entries.has(run) && !this.isStored(run)))
+            this.files.setMark("unsurveyed", true);
+        for (const { build, record } of tags) {
             const own = this.findTag(build, record.tag);
             const merged = mergeTags(own, record);
             if (merged === own) continue;
             this.saveTag(build, merged);
             learned.push(record.tag);
         }
-        for (const entry of runs) {
+        for (const entry of entries) {
             const own = this.entries.get(entry.run);
             const merged = mergeEntries(own, entry);
             if (merged === own) continue;
             this.write(merged);
             learned.push(entry.run);
         }
-        if (learned.length > 0) this.settle(build);
-        return learned;
+        if (learned.length === 0) return;
+        this.log(`recovered from ${place}: ${abbreviateList(learned).join(", ")}`);
+        for (const build of this.listBuilds()) this.settle(build);
     }
 
     /** A pass and a decision are final, until a release manager asks for another round. @param verdicts by run */

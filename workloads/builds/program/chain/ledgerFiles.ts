@@ -1,22 +1,13 @@
-/** The ledger in the store's folder, and how that of an earlier version is read. */
-import { existsSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
+/** The ledger in the store's folder. */
+import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import * as z from "zod";
-import {
-    type Entry,
-    entrySchema,
-    isWithdrawn,
-    standingOf,
-    tagRecordsSchema,
-} from "../../../../clients/releases/ledger";
+import { type Entry, entrySchema, tagRecordSchema } from "../../../../clients/releases/ledger";
 import type { TagRecord } from "../../../../clients/releases/types";
-import { matchesPattern } from "../../../../common/formats/pattern";
 import { readJson, sha256Of, tryReadJson, writeText } from "../../../../programs/service/files";
 import { formatJson } from "../../../../programs/service/statusServer";
 import { listNames, putText } from "../delivery/files";
 import { formatVersion } from "../runs";
-import type { FollowConfig } from "../settings";
-import { listSuccession, positionAfter } from "./succession";
 
 const recordSchema = z.object({
     build: z.string(),
@@ -29,9 +20,13 @@ const recordSchema = z.object({
     packages: z.array(z.object({ name: z.string(), version: z.string(), revision: z.string(), hash: z.string() })),
 });
 
+export const usesSchema = z.record(z.string(), z.string());
+
+/** `replicated`: ZooKeeper has had this ledger. `unsurveyed`: deliveries may have packages whose names the store would use again. */
+type Mark = "replicated" | "unsurveyed";
+
 /** What `store/releases` has of a run. */
 export type ReleaseRecord = z.output<typeof recordSchema>;
-type Followed = Pick<FollowConfig, "source" | "tags"> | undefined;
 
 export const digestContents = ({ packages }: Pick<ReleaseRecord, "packages">): string =>
     sha256Of(
@@ -41,18 +36,11 @@ export const digestContents = ({ packages }: Pick<ReleaseRecord, "packages">): s
             .join(),
     );
 
-/** An older builder names the tag only among those that replace the recipes' own. */
-export function findTag({ tag, tags }: Pick<ReleaseRecord, "tag" | "tags">, follow: Followed): string | undefined {
-    if (tag !== undefined || follow === undefined) return tag === "" ? undefined : tag;
-    const replaced = tags?.[follow.source];
-    return replaced !== undefined && matchesPattern(replaced, follow.tags) ? replaced : undefined;
-}
-
-export const createEntry = (record: ReleaseRecord, follow: Followed, isReleased: boolean): Entry => ({
+export const createEntry = (record: ReleaseRecord, isReleased: boolean): Entry => ({
     build: record.build,
     run: record.run,
     version: formatVersion(record),
-    tag: findTag(record, follow),
+    tag: record.tag || undefined,
     endedAt: record.endedAt,
     contents: digestContents(record),
     verdicts: {},
@@ -128,7 +116,7 @@ export class LedgerFiles {
     /** By build. */
     public readTags(): Map<string, readonly TagRecord[]> {
         const readOne = (build: string): TagRecord[] =>
-            this.read(this.pathTo("tags", `${build}.json`), tagRecordsSchema) ?? [];
+            this.read(this.pathTo("tags", `${build}.json`), z.array(tagRecordSchema)) ?? [];
         return new Map(listJsonNames(this.pathTo("tags")).map((build) => [build, readOne(build)]));
     }
 
@@ -138,7 +126,7 @@ export class LedgerFiles {
 
     /** The run of each production. */
     public readUses(): Record<string, string> {
-        return this.read(this.pathTo("state", "uses.json"), z.record(z.string(), z.string())) ?? {};
+        return this.read(this.pathTo("state", "uses.json"), usesSchema) ?? {};
     }
 
     public writeUses(uses: Readonly<Record<string, string>>): void {
@@ -152,49 +140,18 @@ export class LedgerFiles {
         else writeText(file, readFileSync(this.recordFile(build, run), "utf8"));
     }
 
-    /** No copy or restore can preserve these two values. */
-    private identifySeal(): string | undefined {
-        const stat = statSync(this.pathTo("state", "seal"), { bigint: true, throwIfNoEntry: false });
-        return stat && `${stat.ino} ${stat.ctimeNs}`;
+    public hasMark(mark: Mark): boolean {
+        return existsSync(this.pathTo("state", mark));
     }
 
-    /** False for a folder that is new, copied or restored, or whose store has stopped before it had caught up. */
-    public isSealed(): boolean {
-        const seal = this.identifySeal();
-        return seal !== undefined && seal === tryReadJson(this.pathTo("state", "seal.json"));
+    public setMark(mark: Mark, isSet: boolean): void {
+        if (isSet) putText(this.pathTo("state", mark), "");
+        else rmSync(this.pathTo("state", mark), { force: true });
     }
 
-    public breakSeal(): void {
-        rmSync(this.pathTo("state", "seal"), { force: true });
-    }
-
-    /** Declares the ledger complete. Damaged files are kept under another name. */
-    public seal(): void {
+    /** Keeps the damaged files under another name. */
+    public setDamagedAside(): void {
         for (const file of this.damaged) renameSync(file, `${file}.damaged`);
         this.damaged.clear();
-        putText(this.pathTo("state", "seal"), "");
-        this.write(this.pathTo("state", "seal.json"), this.identifySeal());
-    }
-
-    /**
-     * Up to version 1.3, `latest` was the newest run, whatever its version.
-     * @param entries of one build, newest first
-     * @returns that run with a promotion, if today's rule would choose another
-     */
-    public keepFormerLatest(entries: readonly Entry[], pattern: string | undefined): Entry | undefined {
-        const newest = entries.find((entry) => standingOf(entry) === "released");
-        if (newest === undefined || entries.some(({ revision }) => revision > 0)) return undefined;
-        const record = this.readRecord(newest.build, newest.run);
-        if (record === undefined || record.tag !== undefined) return undefined;
-        const recorded = this.readRecord(newest.build, "latest")?.run;
-        const current = entries.find((entry) => entry.run === recorded && !isWithdrawn(entry));
-        const former = newest.waitFor.length > 0 ? newest : (current ?? newest);
-        if (listSuccession(entries, pattern)[0] === former) return undefined;
-        const promotion = { by: "an earlier version of the store", reason: "it was built last", at: former.endedAt };
-        return {
-            ...former,
-            position: positionAfter(entries),
-            promotion: former.tag === undefined ? undefined : promotion,
-        };
     }
 }

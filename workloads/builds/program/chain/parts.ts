@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as z from "zod";
-import { copySchema, type LedgerCopy, verdictSchema } from "../../../../clients/releases/ledger";
+import { verdictSchema } from "../../../../clients/releases/ledger";
 import { fetchSigned } from "../../../../clients/releases/signature";
 import type { Verdict } from "../../../../clients/releases/types";
 import { toLink } from "../../../../programs/pages/pageFiles";
@@ -30,7 +30,15 @@ const servedSchema = z.object({
 
 const deliverySchema = z.object({
     troubles: z.array(z.string()),
-    items: z.array(z.object({ run: z.string(), format: z.string(), state: z.string(), detail: z.string() })),
+    items: z.array(
+        z.object({
+            run: z.string(),
+            format: z.string(),
+            state: z.string(),
+            detail: z.string(),
+            sha256: z.string().optional(),
+        }),
+    ),
     served: z.array(servedSchema, { error: "it has not looked at its files yet" }),
 });
 
@@ -61,18 +69,11 @@ export class PartClient {
         private readonly config: PartsConfig,
     ) {}
 
-    private async ask<T>(subject: string, schema: z.ZodType<T>, parameters?: Record<string, string>): Promise<T> {
+    private async ask<T>(subject: string, schema: z.ZodType<T>): Promise<T> {
         const keyFile = keyFileOf(partId(this.part), this.config);
-        const answer = schema.safeParse(
-            await fetchSigned(`${this.part.url}${subject}.json`, { subject, keyFile }, parameters),
-        );
+        const answer = schema.safeParse(await fetchSigned(`${this.part.url}${subject}.json`, { subject, keyFile }));
         if (answer.success) return answer.data;
         throw new Error(answer.error.issues[0]?.message);
-    }
-
-    /** @param known the digests of the store's ledgers. @returns the copies that differ from them */
-    public readCopies(known: readonly string[]): Promise<LedgerCopy[]> {
-        return this.ask("ledgers", z.array(copySchema), { known: known.join() });
     }
 
     public readDelivery(): Promise<DeliveryReport> {

@@ -7,10 +7,18 @@
  *     GET  /releases/RUN/decide            a form for the next one
  *     POST /releases/RUN/ACTION            accept, withdraw, promote or retry
  *     POST /releases/BUILD/ACTION?tag=TAG
- *     POST /releases/resume                ends a hold without the parts that do not answer
+ *     POST /releases/resume                ends a hold
  */
-import { formatSigned } from "../../../../clients/releases/signature";
-import { RELEASE_ACTIONS, type ReleaseAction } from "../../../../clients/releases/types";
+import { createTicket, formatSigned, maskTicket } from "../../../../clients/releases/signature";
+import {
+    type Delivered,
+    type PublishedRun,
+    RELEASE_ACTIONS,
+    type ReleaseAction,
+} from "../../../../clients/releases/types";
+import { html } from "../../../../common/html";
+import { renderStanding } from "../../../../programs/pages/releases";
+import { formatPage, linkTo } from "../../../../programs/service/html";
 import {
     answer,
     createRoutes,
@@ -22,10 +30,38 @@ import {
     say,
 } from "../../../../programs/service/routes";
 import { describeSender, isOwner, toLine } from "../../../../programs/service/token";
+import { isPrivate } from "../access";
 import type { Store } from "../store";
-import { formatDecisionForm, formatOutcomePage } from "./decisionPage";
 
-type Chain = Pick<Store, "ledger" | "decisions" | "watcher" | "requests" | "tokenFile">;
+const EFFECTS: Readonly<Record<ReleaseAction, string>> = {
+    accept: "releases it despite a negative verdict.",
+    withdraw: "takes it away from users. This cannot be undone.",
+    promote: "makes it the latest, although a newer version is released.",
+    retry: "validates it again.",
+};
+
+/** It does not reload by itself, which would lose the reason that is being typed. */
+function formatDecisionForm(published: PublishedRun): string {
+    const { run, version } = published;
+    const buttons = RELEASE_ACTIONS.map(
+        (action) => html`<p><button formaction="${action}">${action}</button> ${EFFECTS[action]}</p>`,
+    );
+    // Enter in the field would press the first button, unless that is disabled.
+    const body = html`<h1>Decide on ${version}</h1>
+<p>${linkTo(`/results/${run}/`, run)}: ${renderStanding(published)}.</p>
+<form method="post"><button disabled hidden></button>
+<p><label>Reason <input name="reason" size="60"></label></p>${buttons}</form>
+<p class="soft">Only release managers can decide. If the browser asks for a password, enter their token.</p>`;
+    return formatPage(`Decide on ${version}`, body);
+}
+
+function formatOutcomePage(text: string): string {
+    const [headline = "", ...rest] = text.split("\n");
+    const body = html`<h1>${headline}</h1>${rest.map((line) => html`<p>${line}</p>`)}<p><a href="/">All builds</a></p>`;
+    return formatPage(headline, body);
+}
+
+type Chain = Pick<Store, "config" | "ledger" | "decisions" | "watcher" | "requests" | "tokenFile">;
 
 function answerList(build: string, { ledger }: Chain): Response {
     // Its readers cannot tell that the ledger is in doubt.
@@ -36,9 +72,17 @@ function answerList(build: string, { ledger }: Chain): Response {
     return answer("application/json", JSON.stringify(runs));
 }
 
-function answerLedger(build: string, query: URLSearchParams, { ledger, watcher }: Chain): Response {
-    const exchange = { subject: `ledger ${build}`, keyFile: watcher.findKeyFile(query.get("part") ?? "") };
-    return answer("application/json", formatSigned(ledger.describe(build), exchange, query));
+function answerLedger(build: string, query: URLSearchParams, { config, ledger, watcher }: Chain): Response {
+    const keyFile = watcher.findKeyFile(query.get("part") ?? "");
+    function addTicket(item: Delivered): Delivered {
+        const deliveryKey = item.sha256 && watcher.findKeyFile(`delivery-${item.delivery}`);
+        if (!deliveryKey || keyFile === undefined) return item;
+        return { ...item, ticket: maskTicket(createTicket(deliveryKey, item.detail), keyFile, item.detail) };
+    }
+    const described = ledger.describe(build);
+    const runs = described.runs.map((run) => ({ ...run, deliveries: run.deliveries.map(addTicket) }));
+    const value = { ...described, runs, isPrivate: isPrivate(config) };
+    return answer("application/json", formatSigned(value, { subject: `ledger ${build}`, keyFile }, query));
 }
 
 /** @param name of a run, or of a build if the request gives a tag */
@@ -54,10 +98,11 @@ async function answerAction(
     if (by !== undefined && c.var.person !== undefined) return say(400, "You are logged in, so give no name.");
     const author = { by: describeSender(c, by), reason: toLine(reason), at: Date.now() };
     const subject = tag === undefined ? { run: name } : { build: name, tag };
-    const [status, text] =
-        action === "resume" ? [200, chain.watcher.resume(author.by)] : chain.decisions.decide(action, subject, author);
+    const outcome =
+        action === "resume" ? chain.watcher.resume(author.by) : chain.decisions.decide(action, subject, author);
     const what = action === "resume" ? action : `${action} ${tag === undefined ? name : `${tag} of ${name}`}`;
-    if (status === 200) chain.requests.add({ by: author.by, action: what, reason: author.reason });
+    if (outcome[0] === 200) chain.requests.add({ by: author.by, action: what, reason: author.reason });
+    const [status, text] = await chain.watcher.confirm(outcome);
     return c.req.header("accept")?.includes("text/html") === true
         ? answer(HTML, formatOutcomePage(text), status)
         : say(status, text);

@@ -1,44 +1,44 @@
-/**
- * Keeps the ledger in step with the deliveries and campaigns. A folder that is new, copied or restored may lack what they have seen, so the
- * chain is held until each has handed over its copy.
- */
+/** Keeps the ledger in step with ZooKeeper, the deliveries and the campaigns, and holds the chain while the ledger may lack something. */
 import { join } from "node:path";
 import type { Delivered } from "../../../../clients/releases/types";
-import { groupBy } from "../../../../common/groupBy";
 import { abbreviateList } from "../../../../common/wording";
 import { messageOf } from "../../../../programs/service/process";
 import { reserveRevisions } from "../publish";
 import type { StoreConfig } from "../settings";
+import type { Outcome } from "./decisions";
 import type { Ledger } from "./ledger";
 import { createEntry } from "./ledgerFiles";
 import { type DeliveryReport, keyFileOf, listParts, type Part, PartClient, partId, type PartsConfig } from "./parts";
+import type { LedgerReplica } from "./replica";
 
 const HELD = "the store holds all releases, because";
 /** These formats take only released runs. */
 const PACKAGES = ["rpm", "deb"];
 
-const titleOf = ({ kind, name }: Part): string => `${kind} ${name}`;
-
 export class ChainWatcher {
     /** By delivery. One that does not answer has none. */
     public reports: ReadonlyMap<string, DeliveryReport> = new Map();
-    public troubles: readonly string[] = [];
+    private partsTroubles: readonly string[] = [];
+    private replicaError: string | undefined;
     /** Undefined while the list of productions cannot be read. */
     private parts: readonly Part[] | undefined;
     private partsError = "";
-    /** During a hold, the parts that have handed over what they know. */
-    private heard: Set<string> | undefined;
     /** The deliveries whose packages this process has seen. */
     private readonly surveyed = new Set<string>();
 
-    /** Only reads. */
+    /** Only reads. @param replica without it, no decision is confirmed */
     public constructor(
         private readonly ledger: Ledger,
+        private readonly replica: LedgerReplica | undefined,
         private readonly config: PartsConfig & Pick<StoreConfig, "dir">,
     ) {
         this.readParts();
-        if (!ledger.files.isSealed() || ledger.files.damaged.size > 0) this.heard = new Set();
         ledger.hold = this.explainHold();
+    }
+
+    public get troubles(): string[] {
+        const { replicaError, partsTroubles } = this;
+        return [...(replicaError === undefined ? [] : [`cannot save the ledger: ${replicaError}`]), ...partsTroubles];
     }
 
     private readParts(): void {
@@ -55,38 +55,72 @@ export class ChainWatcher {
         return this.parts?.some((part) => partId(part) === id) === true ? keyFileOf(id, this.config) : undefined;
     }
 
+    private listUnsurveyed(): string[] {
+        return Object.keys(this.config.deliveries ?? {}).filter((name) => !this.surveyed.has(name));
+    }
+
     private explainHold(): string | undefined {
-        const { heard, parts } = this;
-        if (heard === undefined) return undefined;
-        if (parts === undefined) return `${HELD} it ${this.partsError}`;
-        const silent = parts.filter((part) => !heard.has(partId(part))).map(titleOf);
-        if (silent.length > 0)
-            return `${HELD} its folder is new or restored, and it has not yet heard from ${abbreviateList(silent).join(", ")}`;
-        const [damaged] = this.ledger.files.damaged;
-        return damaged && `${HELD} ${damaged} is damaged, and may have had a decision`;
+        const { files } = this.ledger;
+        if (this.replica?.state === "unread") return `${HELD} it has not yet read its ledger from ZooKeeper`;
+        if (this.replica?.state === "incomplete")
+            return `${HELD} its ledger in ZooKeeper is lost or from a backup, so the latest decisions may be missing`;
+        const silent = files.hasMark("unsurveyed") ? abbreviateList(this.listUnsurveyed()).join(", ") : "";
+        return silent === ""
+            ? undefined
+            : `${HELD} its folder is new or restored, and it has not yet heard from the delivery ${silent}`;
     }
 
-    private endHold(): void {
+    private updateHold(): void {
         const { ledger } = this;
-        this.recoverReleases(this.reports.values());
-        ledger.files.seal();
-        this.heard = undefined;
-        ledger.hold = undefined;
-        ledger.reconcile();
+        const wasHeld = ledger.hold !== undefined;
+        ledger.hold = this.explainHold();
+        if (ledger.hold !== undefined) return;
+        ledger.files.setMark("unsurveyed", false);
+        ledger.files.setDamagedAside();
+        if (wasHeld) ledger.reconcile();
     }
 
-    /** @returns a sentence for the release manager */
-    public resume(by: string): string {
-        const { hold, log } = this.ledger;
-        if (hold === undefined) return "The store does not hold its releases.";
-        this.endHold();
+    /** A failure becomes one of the {@link troubles}. @returns its reason */
+    private async replicate(): Promise<string | undefined> {
+        if (this.replica === undefined) return "the store's settings name no ZooKeeper";
+        try {
+            await this.replica.synchronize();
+            this.updateHold();
+            this.replicaError = undefined;
+        } catch (error) {
+            this.replicaError = messageOf(error);
+        }
+        return this.replicaError;
+    }
+
+    /** Saves what has changed. After a failure, that is left to {@link watch}. */
+    public async saveChanges(): Promise<void> {
+        if (this.replicaError === undefined && this.replica?.savedChanges !== this.ledger.changes)
+            await this.replicate();
+    }
+
+    /** A decision applies at once, so that a withdrawal need not wait for ZooKeeper. It is confirmed only when it is there. */
+    public async confirm([status, text]: Outcome): Promise<Outcome> {
+        const error = status === 200 ? await this.replicate() : undefined;
+        if (error === undefined) return [status, text];
+        const advice = "It applies for now, but would be lost with the store's host. Repeat it when ZooKeeper is back.";
+        return [503, [`This is not confirmed: ${error}.`, advice, text].join("\n")];
+    }
+
+    public resume(by: string): Outcome {
+        const { hold, log, files } = this.ledger;
+        if (hold === undefined) return [200, "The store does not hold its releases."];
+        if (this.replica !== undefined) this.replica.state = "complete";
+        files.setMark("unsurveyed", false);
+        this.updateHold();
         log(`resumed by ${by}, although ${hold}`);
-        return "The store goes on with what it knows. What a part tells it later still counts.";
+        return [200, "Releases have resumed."];
     }
 
     /** Failures become {@link troubles}: even with a full disk, the store goes on serving its packages. */
     public async watch(): Promise<void> {
-        this.troubles = await this.askParts().catch((error: unknown) => [
+        await this.replicate();
+        this.partsTroubles = await this.askParts().catch((error: unknown) => [
             `cannot update the ledger: ${messageOf(error)}`,
         ]);
     }
@@ -97,68 +131,37 @@ export class ChainWatcher {
         this.readParts();
         const { parts = [] } = this;
         const reports = new Map<string, DeliveryReport>();
-        const errors = new Map<Part, string>();
-        const askAll = (
-            kinds: readonly Part["kind"][],
-            ask: (part: Part, client: PartClient) => Promise<void>,
-        ): Promise<unknown> =>
-            Promise.all(
-                parts
-                    .filter((part) => kinds.includes(part.kind) && !errors.has(part))
-                    .map((part) =>
-                        ask(part, new PartClient(part, this.config)).catch((error: unknown) =>
-                            errors.set(part, messageOf(error)),
-                        ),
-                    ),
-            );
-        const known = ledger.listBuilds().map((build) => ledger.digestOf(build));
-        await askAll(["delivery", "validation", "production"], (part, client) =>
-            this.recoverCopies(part, client, known),
-        );
-        await askAll(
-            ["delivery"],
-            async (part, client) => void reports.set(part.name, await this.survey(part, client)),
-        );
-        await askAll(["production"], async ({ name }, client) => {
+        const troubles = this.partsError === "" ? [] : [this.partsError];
+        const askAll = (kind: Part["kind"], ask: (part: Part, client: PartClient) => Promise<unknown>) => {
+            const askOne = (part: Part): Promise<unknown> =>
+                ask(part, new PartClient(part, this.config)).catch((error: unknown) => {
+                    // A production that is down stops nothing here, and `status` reports it anyway.
+                    if (kind !== "production")
+                        troubles.push(`${kind} ${part.name}: cannot read ${part.url}: ${messageOf(error)}`);
+                });
+            return Promise.all(parts.filter((part) => part.kind === kind).map(askOne));
+        };
+        await askAll("delivery", async (part, client) => reports.set(part.name, await this.survey(part, client)));
+        await askAll("production", async ({ name }, client) => {
             const run = await client.readUse();
             if (run !== undefined) ledger.updateUses((uses) => ({ ...uses, [name]: run }));
         });
         this.forgetRemovedProductions();
         this.showDeliveries(parts, reports);
-        for (const part of parts) if (!errors.has(part)) this.heard?.add(partId(part));
-        ledger.hold = this.explainHold();
-        if (this.heard !== undefined && ledger.hold === undefined) this.endHold();
-        await askAll(["validation"], async ({ name, build = "" }, client) => {
+        this.updateHold();
+        await askAll("validation", async ({ name, build = "" }, client) => {
             const verdicts = await client.readVerdicts();
             if (ledger.hold === undefined) ledger.record(build, name, verdicts);
         });
-        // A production that is down stops nothing here, and `status` reports it anyway.
-        const unheard = [...errors].filter(([{ kind }]) => kind !== "production" || ledger.hold !== undefined);
-        return [
-            ...(this.partsError === "" ? [] : [this.partsError]),
-            ...unheard.map(([part, error]) => `${titleOf(part)}: cannot read ${part.url}: ${error}`),
-        ];
+        return troubles;
     }
 
-    private async recoverCopies(part: Part, client: PartClient, known: readonly string[]): Promise<void> {
-        const { ledger } = this;
-        const copies = await client.readCopies(known);
-        for (const copy of copies) {
-            if (!ledger.lacks(copy)) continue;
-            // The store has lost something, and other parts may know even more than this one.
-            if (this.heard === undefined) {
-                ledger.files.breakSeal();
-                this.heard = new Set();
-                ledger.hold = this.explainHold();
-            }
-            ledger.log(`recovered from ${titleOf(part)}: ${abbreviateList(ledger.recover(copy)).join(", ")}`);
-        }
-    }
-
-    /** A delivery may have runs that no copy mentions: it may have lost its copy, or an older version has delivered them. */
+    /** A delivery may have packages that the store has lost, and even runs that ZooKeeper has lost too. */
     private async survey(part: Part, client: PartClient): Promise<DeliveryReport> {
         const { ledger } = this;
         const report = await client.readDelivery();
+        // Until ZooKeeper has been read, the ledger may know more than it seems to.
+        if (this.replica?.state === "unread") return report;
         const isUnknown = (run: string): boolean => ledger.findEntry(run) === undefined;
         const { served } = report;
         const wasReleased = (run: string): boolean =>
@@ -168,27 +171,13 @@ export class ChainWatcher {
         if (!this.surveyed.has(part.name) || served.some(({ runs }) => runs.some(isUnknown))) {
             const releases = (await client.readReleases()).filter(({ run }) => !ledger.isStored(run));
             await reserveRevisions(releases, join(this.config.dir, "store"));
-            const found = releases.filter(({ run }) => isUnknown(run));
-            for (const [build, own] of groupBy(found, (release) => release.build)) {
-                const runs = own.map((one) => createEntry({ endedAt: 0, ...one }, undefined, wasReleased(one.run)));
-                ledger.log(
-                    `found at ${titleOf(part)}: ${abbreviateList(ledger.recover({ build, runs, tags: [] })).join(", ")}`,
-                );
-            }
+            const found = releases
+                .filter(({ run }) => isUnknown(run))
+                .map((one) => createEntry({ endedAt: 0, ...one }, wasReleased(one.run)));
+            ledger.recover(found, [], `the delivery ${part.name}`);
             this.surveyed.add(part.name);
         }
         return report;
-    }
-
-    /** A run that users have got was released, even if no copy says so any more. After a `retry`, that proves nothing. */
-    private recoverReleases(reports: Iterable<DeliveryReport>): void {
-        const { ledger } = this;
-        for (const { served } of reports)
-            for (const { latest = "" } of served) {
-                const entry = ledger.findEntry(latest);
-                const isOpen = entry !== undefined && ["held", "unknown"].includes(ledger.standingOf(entry));
-                if (isOpen && entry.round === undefined) ledger.save({ ...entry, isReleased: true });
-            }
     }
 
     private forgetRemovedProductions(): void {

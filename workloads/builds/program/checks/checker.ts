@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { openGithubRepository } from "../../../../clients/forge/github";
 import { openGitlabRepository } from "../../../../clients/forge/gitlab";
-import type { PullRequest, Repository } from "../../../../clients/forge/pulls";
+import type { CommitStatus, PullRequest, Repository } from "../../../../clients/forge/pulls";
 import { RequestError } from "../../../../clients/forge/request";
 import { tryReadJson, writeText } from "../../../../programs/service/files";
 import { messageOf } from "../../../../programs/service/process";
@@ -15,7 +15,37 @@ import type { RunRecord } from "../runs";
 import type { CheckConfig } from "../settings";
 import { type Assignment, type Check, CheckQueue } from "./queue";
 import { Runners, type RunUse } from "./runners";
-import { describeCheck, listSharing } from "./statuses";
+
+const WORST_FIRST: readonly Check["state"][] = ["failed", "error", "held", "queued", "running", "passed"];
+
+/** A forge keeps one status for each commit and context. @returns the checks of open requests that share it, the worst first */
+function listSharing(checks: readonly Check[], { pull, build }: Check): Check[] {
+    return checks
+        .filter((other) => other.state !== "cancelled" && other.build === build && other.pull.commit === pull.commit)
+        .sort((a, b) => WORST_FIRST.indexOf(a.state) - WORST_FIRST.indexOf(b.state));
+}
+
+/** @param storeUrl the store's page */
+function describeCheck(
+    { pull, state, reason = "", run }: Check,
+    repository: Repository,
+    storeUrl: string,
+): Omit<CommitStatus, "context"> {
+    const descriptions = {
+        held: repository.describeApproval(pull),
+        queued: "Waiting for a builder",
+        running: "Running",
+        passed: "Passed",
+        failed: reason,
+        error: `Could not run: ${reason}`,
+        cancelled: "Cancelled: the pull request has changed or is closed",
+    };
+    return {
+        state: state === "held" || state === "queued" ? "pending" : state,
+        description: descriptions[state],
+        url: `${storeUrl}/${run === undefined ? "" : `results/${run}/`}`,
+    };
+}
 
 export interface CheckerOptions {
     readonly config: CheckConfig;

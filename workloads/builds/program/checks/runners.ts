@@ -11,8 +11,6 @@ const PAUSE_MS = 300_000;
 export class Runners {
     private startsSinceClaim = 0;
     private lastStartMs = 0;
-    /** There may be runs from before a restart. */
-    private mayHaveRuns = true;
 
     public constructor(
         private readonly job: string,
@@ -33,9 +31,7 @@ export class Runners {
         nowMs: number,
         tasks: readonly string[] = [],
     ): Promise<void> {
-        if (count === 0 && !this.mayHaveRuns) return;
         const runs = await launcher.listRuns(this.job);
-        this.mayHaveRuns = runs.length > 0 || count > 0;
         let active = tasks.filter((task) => !runs.some(({ id }) => task.includes(id))).length;
         for (const run of runs) {
             const use = this.useOf(run.id);

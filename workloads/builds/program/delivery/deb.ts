@@ -1,5 +1,5 @@
 /** Debian packages and their flat repositories. */
-import { existsSync, readFileSync, rmSync, statSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { sha256Of, sha256OfFile } from "../../../../programs/service/files";
 import { putText } from "./files";
@@ -49,17 +49,16 @@ export class DebFormat implements PackageFormat {
         return entry;
     }
 
-    public async index(dir: string, files: readonly string[], signer?: Signer): Promise<void> {
+    public async index(dir: string, files: readonly string[], signer: Signer): Promise<void> {
         let packages = "";
         for (const file of files) packages += `${await this.describePackage(join(dir, file))}\n`;
         const date = new Date().toUTCString().replace("GMT", "UTC");
         const release = `Date: ${date}\nSHA256:\n ${sha256Of(packages)} ${Buffer.byteLength(packages)} Packages\n`;
         const draft = join(this.workspace.makeScratch(), "Release");
         putText(draft, release);
-        const signed = await signer?.runGpg("--output=-", "--clearsign", draft);
+        const signed = await signer.runGpg("--output=-", "--clearsign", draft);
         putText(join(dir, "Packages"), packages);
         putText(join(dir, "Release"), release);
-        if (signed === undefined) rmSync(join(dir, "InRelease"), { force: true });
-        else putText(join(dir, "InRelease"), signed);
+        putText(join(dir, "InRelease"), signed);
     }
 }

@@ -1,10 +1,10 @@
 /** Compares the ledger with each target, and delivers what is missing. One failure holds up nothing else. */
 import { selectKept } from "../../../../clients/releases/selection";
-import { UnprovenAnswer } from "../../../../clients/releases/signature";
 import type { Standing } from "../../../../clients/releases/types";
 import { groupBy } from "../../../../common/groupBy";
-import { LedgerCopies, LedgerInDoubt } from "../../../../programs/service/ledgerCopies";
+import { LedgerInDoubt, LedgerReader } from "../../../../programs/service/ledgerReader";
 import { messageOf } from "../../../../programs/service/process";
+import { markPrivate } from "../access";
 import { CvmfsTarget } from "./cvmfs";
 import { DebFormat } from "./deb";
 import { type BuildOrders, Orders, type StoredRun } from "./orders";
@@ -25,13 +25,14 @@ const LOST = "the store no longer has its packages";
 export interface Item {
     readonly build: string;
     readonly run: string;
-    /** Empty from a store up to version 1.2. */
     readonly version: string;
     readonly standing: Standing;
     readonly format: Target["format"];
     readonly state: (typeof STATES)[number];
     /** Where the release is, or why it is not. */
     readonly detail: string;
+    /** Of a delivered tarball. */
+    readonly sha256?: string | undefined;
     /** Failures in a row. */
     readonly failures?: number;
     /** Time of the next attempt, milliseconds since 1970. */
@@ -50,7 +51,7 @@ export interface Served {
 
 export interface DeliveryStatus {
     readonly items: readonly Item[];
-    /** Undefined until it has looked. Versions up to 1.3 lack it. */
+    /** Undefined until it has looked. */
     readonly served?: readonly Served[] | undefined;
     readonly troubles: readonly string[];
 }
@@ -73,7 +74,7 @@ function createTargets({ cvmfs, tarballs, packages }: DeliveryConfig, workspace:
 }
 
 export class Delivery {
-    public readonly copies: LedgerCopies;
+    public readonly ledger: LedgerReader;
     private readonly store: StoreReader;
     private readonly workspace: Workspace;
     private readonly targets: readonly Target[];
@@ -89,11 +90,15 @@ export class Delivery {
 
     public constructor(private readonly options: DeliveryOptions) {
         const { config, signal } = options;
-        this.store = new StoreReader(config.store, signal);
+        this.store = new StoreReader(config.store, config.identity?.keyFile, signal);
         this.workspace = new Workspace(config, this.store, signal);
-        this.copies = new LedgerCopies(config, this.workspace.pathTo("state", "ledgers"));
+        this.ledger = new LedgerReader(config, this.workspace.pathTo("state", "ledgers"));
         this.targets = createTargets(config, this.workspace);
         this.builds = [...config.builds, ...(config.candidates ? config.builds.map(candidateBuildOf) : [])];
+    }
+
+    public get config(): DeliveryConfig {
+        return this.options.config;
     }
 
     public status(): DeliveryStatus {
@@ -172,15 +177,14 @@ export class Delivery {
     }
 
     private async readLedger(build: string): Promise<BuildOrders> {
-        const { store, identity } = this.options.config;
+        const { config } = this.options;
         try {
-            return await this.copies.read(build);
+            const ledger = await this.ledger.read(build);
+            if (ledger.isPrivate === true) markPrivate(config, "the store is private");
+            return ledger;
         } catch (error) {
             if (error instanceof LedgerInDoubt) throw error;
-            const isOld = error instanceof UnprovenAnswer && error.status === 404;
-            if (isOld && identity === undefined && this.copies.find(build) === undefined)
-                return this.store.readOldOrders(build);
-            throw new Error(`cannot read the ledger from ${store}: ${messageOf(error)}`, { cause: error });
+            throw new Error(`cannot read the ledger from ${config.store}: ${messageOf(error)}`, { cause: error });
         }
     }
 
@@ -195,8 +199,8 @@ export class Delivery {
                 );
             if (errors.length > 0) throw errors[0];
         });
-        const withdrawn = await this.attempt("copy of the ledger", () =>
-            Promise.resolve(this.builds.flatMap((build) => this.copies.listWithdrawn(build))),
+        const withdrawn = await this.attempt("list of withdrawals", () =>
+            Promise.resolve(this.builds.flatMap((build) => this.ledger.listWithdrawn(build))),
         );
         return new Orders(this.builds, trusted, withdrawn ?? []);
     }
@@ -249,7 +253,7 @@ export class Delivery {
             }
             record(
                 release
-                    ? { state: "delivered", detail: target.locate(release) }
+                    ? { state: "delivered", detail: target.locate(release), sha256: target.readDigest?.(release) }
                     : { state: "skipped", detail: stored.isStored === false ? LOST : TOO_OLD },
             );
         } catch (error) {

@@ -30,7 +30,7 @@ export async function runDelivery(args: readonly string[] = process.argv.slice(3
     process.on("SIGTERM", () => stop.abort()).on("SIGINT", () => stop.abort());
     const delivery = new Delivery({ config, signal, log: logLine });
     // Also with --once: the port keeps a second process out of the folder and the transaction.
-    await startPage({ port: config.statusPort }, deliveryRoutes(config.dir, delivery)).catch((error: unknown) =>
+    await startPage({ port: config.statusPort }, deliveryRoutes(delivery)).catch((error: unknown) =>
         exitWith(1, `${messageOf(error)}; is this delivery already running?`),
     );
     do {

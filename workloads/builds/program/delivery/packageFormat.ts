@@ -20,8 +20,8 @@ export interface PackageFormat {
     readonly indexFile: string;
     /** @param tree stands for the root of the file system, and is used up */
     pack(header: PackageHeader, tree: string, file: string): Promise<void>;
-    /** Makes a repository of these files in `dir`. Other packages there are left out. */
-    index(dir: string, files: readonly string[], signer?: Signer): Promise<void>;
+    /** Makes a signed repository of these files in `dir`. Other packages there are left out. */
+    index(dir: string, files: readonly string[], signer: Signer): Promise<void>;
 }
 
 /** As `uname -m` prints it. aliBuild's `ppc64` is little-endian. */

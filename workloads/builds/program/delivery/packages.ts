@@ -1,18 +1,40 @@
 /** Delivers to repositories for dnf or apt. Versions are part of the packages' names, so that releases can be installed side by side. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import * as z from "zod";
 import { groupBy } from "../../../../common/groupBy";
 import { sha256Of, tryReadJson } from "../../../../programs/service/files";
 import { formatJson } from "../../../../programs/service/statusServer";
 import { listNames, moveDurably, putLink, putText, removeTree } from "./files";
 import { BASE_MODULE, findOwnFile, formatBaseModule, installPackage, latestPath, writeReleaseFolder } from "./layout";
-import { nextVersion, type Pointer, pointerSchema, versionOfRun } from "./latestPackage";
 import type { Orders } from "./orders";
 import type { PackageFormat, PackageHeader } from "./packageFormat";
 import { type Package, platformOf, readReleaseFile, type Release, type ReleaseName, type Target } from "./release";
 import type { PackagesConfig } from "./settings";
-import { withSigner } from "./signing";
+import { ensureKey, withSigner } from "./signing";
 import type { Workspace } from "./workspace";
+
+/** The package that follows a build's latest run. Package managers take its highest version, so that grows even when `latest` goes back. */
+const pointerSchema = z.object({
+    /** @default - the build has no latest run */
+    run: z.string().optional(),
+    version: z.string(),
+});
+
+type Pointer = z.output<typeof pointerSchema>;
+
+/** `DATE.TIME.SUFFIX` */
+const versionOfRun = ({ build, run }: Pick<ReleaseName, "build" | "run">): string =>
+    run.slice(build.length + 1).replaceAll("-", ".");
+
+/** `DATE.TIME.SUFFIX.COUNT`. It comes from the ledger, so it also grows for a delivery that has lost its folder. */
+function nextVersion(release: ReleaseName, previous: string | undefined, orders: Orders): string {
+    const { newestRun = release.run, changes } = orders.stampOf(release.build);
+    const stamp = versionOfRun({ ...release, run: newestRun });
+    const [, formerStamp = "", formerCount = "0"] = /^(\d+\.\d+\.\w+)(?:\.(\d+))?$/.exec(previous ?? "") ?? [];
+    if (stamp > formerStamp) return `${stamp}.${changes}`;
+    return `${formerStamp}.${Math.max(changes, Number(formerCount) + 1)}`;
+}
 
 interface PackagePart extends Pick<PackageHeader, "name" | "version" | "summary" | "requires"> {
     /** A package of aliBuild, or a function that writes the files. */
@@ -197,20 +219,20 @@ export class PackageTarget implements Target {
     }
 
     private async updateIndex(platform: string, files: readonly string[]): Promise<void> {
-        const { signingKeyFile } = this.config;
+        const { name, signingKeyFile = this.workspace.pathTo("state", "signing.key") } = this.config;
+        if (this.config.signingKeyFile === undefined) await ensureKey(signingKeyFile, `Releases of ${name}`);
         const [stamp, index] = [
             this.statePath(`${platform}.indexed`),
             this.servedPath(platform, this.packer.indexFile),
         ];
-        const key = signingKeyFile && sha256Of(readFileSync(signingKeyFile));
+        const key = sha256Of(readFileSync(signingKeyFile));
         const digest = (): string =>
             sha256Of([...files, key, existsSync(index) && sha256Of(readFileSync(index))].join("\n"));
         if (existsSync(stamp) && readFileSync(stamp, "utf8") === digest()) return;
         await removeTree(stamp);
         await withSigner(signingKeyFile, async (signer) => {
             await this.packer.index(this.servedPath(platform), files, signer);
-            if (signer !== undefined)
-                putText(this.workspace.pathTo("files", "key.asc"), await signer.runGpg("--export"));
+            putText(this.workspace.pathTo("files", "key.asc"), await signer.runGpg("--export"));
         });
         putText(stamp, digest());
     }

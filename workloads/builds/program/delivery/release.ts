@@ -76,4 +76,6 @@ export interface Target {
     settle(kept: readonly Release[], old: readonly Release[], orders: Orders): Promise<void>;
     /** Where users find a release: a path, or the name of a package. */
     locate(release: ReleaseName): string;
+    /** The SHA-256 digest of a delivered release that is one file. */
+    readDigest?(release: ReleaseName): string;
 }

@@ -84,8 +84,8 @@ export class RpmFormat implements PackageFormat {
         putText(note, describe());
     }
 
-    public async index(dir: string, files: readonly string[], signer?: Signer): Promise<void> {
-        if (signer !== undefined) for (const file of files) await this.signPackage(join(dir, file), signer);
+    public async index(dir: string, files: readonly string[], signer: Signer): Promise<void> {
+        for (const file of files) await this.signPackage(join(dir, file), signer);
         const list = join(this.workspace.makeScratch(), "list");
         putText(list, files.map((file) => `${file}\n`).join(""));
         // The lock of an interrupted createrepo_c.
@@ -95,7 +95,6 @@ export class RpmFormat implements PackageFormat {
         await flushTree(join(dir, "repodata"));
         await flush(dir);
         const index = join(dir, this.indexFile);
-        if (signer === undefined) rmSync(`${index}.asc`, { force: true });
-        else putText(`${index}.asc`, await signer.runGpg("--output=-", "--detach-sign", index));
+        putText(`${index}.asc`, await signer.runGpg("--output=-", "--detach-sign", index));
     }
 }

@@ -8,7 +8,9 @@ import { createMetric, formatMetrics } from "../../../../programs/service/promet
 import { createRoutes, type HttpContext, readPath, readQuery, type Routes } from "../../../../programs/service/routes";
 import { sendFile } from "../../../../programs/service/sendFile";
 import { statusRoutes } from "../../../../programs/service/statusServer";
+import { mayRead, refuseReader } from "../access";
 import { type Delivery, type DeliveryStatus, STATES } from "./delivery";
+import type { DeliveryConfig } from "./settings";
 
 const REFRESH_SEC = 10;
 
@@ -49,15 +51,17 @@ function formatDeliveryMetrics({ items, troubles }: DeliveryStatus): string {
     ]);
 }
 
-function answerFile(c: HttpContext, dir: string, path: string): Response | Promise<Response> {
-    const file = join(dir, path);
+function answerFile(c: HttpContext, config: DeliveryConfig): Response | Promise<Response> {
+    if (!mayRead(c, config, config.identity === undefined ? [] : [config.identity.keyFile])) return refuseReader(c);
+    const path = readPath(c);
+    const file = join(config.dir, path);
     if (path.split("/").includes("..") || !existsSync(file)) return c.notFound();
     if (statSync(file).isFile()) return sendFile(c, file);
     const rows = readdirSync(file).map((name) => [linkTo(join(path, name), name)]);
     return c.html(formatPage(path, html`<h1>${path}</h1>\n${formatTable(["name"], rows)}`));
 }
 
-export function deliveryRoutes(dir: string, delivery: Delivery): Routes {
+export function deliveryRoutes(delivery: Delivery): Routes {
     const status = (): DeliveryStatus => delivery.status();
     const pages = statusRoutes({
         page: () => formatDeliveryPage(status()),
@@ -66,11 +70,10 @@ export function deliveryRoutes(dir: string, delivery: Delivery): Routes {
         health: () => "running",
     });
     return createRoutes()
-        .get("/files/*", (c) => answerFile(c, dir, readPath(c)))
-        .get("/ledgers.json", (c) => delivery.copies.answer(readQuery(c)))
-        .get("/releases.json", (c) => delivery.copies.sign("releases", delivery.listReleases(), readQuery(c)))
+        .get("/files/*", (c) => answerFile(c, delivery.config))
+        .get("/releases.json", (c) => delivery.ledger.sign("releases", delivery.listReleases(), readQuery(c)))
         .get("/status.json", (c, next) =>
-            readQuery(c).has("challenge") ? delivery.copies.sign("status", status(), readQuery(c)) : next(),
+            readQuery(c).has("challenge") ? delivery.ledger.sign("status", status(), readQuery(c)) : next(),
         )
         .route("/", pages);
 }

@@ -1,5 +1,6 @@
 /** Settings of a delivery, which takes published releases from the store to their users. For stack files and the program. */
 import * as z from "zod";
+import { networksSchema } from "../settings";
 
 /** Becomes part of RPM macros and shell commands. */
 export const folderSchema = z
@@ -36,7 +37,7 @@ const packagesSchema = z
             .regex(/^\/.*[^/]$/, { error: "must be the absolute path of a file" })
             .optional()
             .describe(
-                "File on the host with a secret OpenPGP key without a passphrase. This stack does not create it. Default: nothing is signed.",
+                "File on the host with a secret OpenPGP key without a passphrase. This stack does not create it. Default: the delivery creates a key, `state/signing.key` in its `dir`.",
             ),
     })
     .describe("Serves releases as packages for dnf and apt.");
@@ -73,6 +74,8 @@ export const deliverySchema = z
         statusPort: z.int().min(1).max(65_535).default(DEFAULT_PORT),
         /** Set for a delivery of the site: the store's name for it, and the file with their common key. */
         identity: z.strictObject({ part: z.string(), keyFile: z.string() }).optional(),
+        /** The networks that may read private releases. With them, all are private. */
+        readers: networksSchema.optional(),
         ...deliveryFields,
         cvmfs: cvmfsSchema.extend({ configDir: folderSchema.default("/etc/cvmfs/repositories.d") }).optional(),
     })

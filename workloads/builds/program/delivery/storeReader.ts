@@ -5,12 +5,12 @@ import { basename } from "node:path";
 import { pipeline } from "node:stream/promises";
 import * as z from "zod";
 import { readText, sendRequest } from "../../../../clients/http/request";
-import { ReleasesClient } from "../../../../clients/releases/client";
+import { createTicket, TICKET_HEADER } from "../../../../clients/releases/signature";
 import { encodeUrlPath } from "../../../../common/formats/url";
 import { sha256Of, sha256OfFile } from "../../../../programs/service/files";
 import { messageOf } from "../../../../programs/service/process";
-import type { BuildOrders, StoredRun } from "./orders";
-import { isCandidate, type Package, type Release, releaseSchema } from "./release";
+import type { StoredRun } from "./orders";
+import { type Package, type Release, releaseSchema } from "./release";
 
 const SILENCE_MS = 120_000;
 const listingSchema = z.array(z.object({ name: z.string() }));
@@ -20,6 +20,7 @@ const readJson = async (response: IncomingMessage): Promise<unknown> => JSON.par
 export class StoreReader {
     public constructor(
         private readonly url: string,
+        private readonly keyFile: string | undefined,
         private readonly signal: AbortSignal,
     ) {}
 
@@ -28,10 +29,13 @@ export class StoreReader {
         this.signal.throwIfAborted();
         const url = `${this.url.replace(/\/$/, "")}/store/${encodeUrlPath(path)}`;
         try {
-            const response = await sendRequest(url, { signal: this.signal }, SILENCE_MS);
+            const headers: Record<string, string> =
+                this.keyFile === undefined ? {} : { [TICKET_HEADER]: createTicket(this.keyFile, `/store/${path}`) };
+            const response = await sendRequest(url, { headers, signal: this.signal }, SILENCE_MS);
             if (response.statusCode === 200) return await take(response);
             response.destroy();
             if (response.statusCode === 404 && ifMissing !== undefined) return ifMissing;
+            if (response.statusCode === 403) throw new Error("the store is private; add this host to its `readers`");
             throw new Error(`status ${response.statusCode}`);
         } catch (error) {
             const reason = error instanceof z.ZodError ? z.prettifyError(error) : messageOf(error);
@@ -42,14 +46,6 @@ export class StoreReader {
     private async listFolder(path: string): Promise<string[]> {
         const entries = await this.read(`${path}/`, async (body) => listingSchema.parse(await readJson(body)), []);
         return entries.map(({ name }) => basename(name));
-    }
-
-    /** For a store up to version 1.3, which serves no ledger. */
-    public async readOldOrders(build: string): Promise<BuildOrders> {
-        const runs = await new ReleasesClient(this.url).listRuns(build);
-        const released = isCandidate({ build }) ? [] : runs.filter(({ standing }) => standing === "released");
-        const latestFirst = released.sort((a, b) => Number(b.isLatest) - Number(a.isLatest));
-        return { runs, succession: latestFirst.map(({ run }) => run) };
     }
 
     /**

@@ -1,5 +1,5 @@
 /** Delivers each release as one tarball that works wherever it is unpacked. */
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { groupBy } from "../../../../common/groupBy";
 import { sha256OfFile } from "../../../../programs/service/files";
@@ -46,12 +46,16 @@ export class TarballTarget implements Target {
 
     public constructor(private readonly workspace: Workspace) {}
 
-    private fileOf({ build, run }: Release, extension = "tar.gz"): string {
+    private fileOf({ build, run }: ReleaseName, extension = "tar.gz"): string {
         return this.workspace.pathTo("files", "tarballs", build, `${run}.${extension}`);
     }
 
     public locate({ build, run }: ReleaseName): string {
         return `/files/tarballs/${build}/${run}.tar.gz`;
+    }
+
+    public readDigest(release: ReleaseName): string {
+        return readFileSync(this.fileOf(release, "sha256"), "utf8").slice(0, 64);
     }
 
     public list(): Promise<Release[]> {

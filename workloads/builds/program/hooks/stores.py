@@ -13,8 +13,9 @@ import shutil
 import subprocess
 import sys
 import time
+from contextlib import contextmanager
 from functools import partial
-from typing import Any, List, Set
+from typing import Any, Iterator, List, Set
 
 from alibuild_helpers import sync
 from public import PublicStore, Spec
@@ -29,9 +30,11 @@ class StagedSync(sync.RsyncRemoteSync):
 
     remoteStore: str
 
-    def __init__(self, *args: str, record: str, logs: str, patience_sec: float, public_stores: List[str]) -> None:
+    def __init__(
+        self, *args: str, record: str, logs: str, patience_sec: float, public_stores: List[str], password_file: str
+    ) -> None:
         super().__init__(*args)
-        self.record, self.logs, self.patience_sec = record, logs, patience_sec
+        self.record, self.logs, self.patience_sec, self.password_file = record, logs, patience_sec, password_file
         self.public_stores = [PublicStore(url, self.architecture, self.workdir) for url in public_stores]
         # Names of packages.
         self.fetched_links: Set[str] = set()
@@ -39,9 +42,20 @@ class StagedSync(sync.RsyncRemoteSync):
         # Names of tarballs.
         self.installed: Set[str] = set()
 
+    @contextmanager
+    def logged_in(self) -> Iterator[None]:
+        """Only for rsync: a recipe may print its environment."""
+        with open(self.password_file, encoding="utf-8") as file:
+            os.environ["RSYNC_PASSWORD"] = file.read().strip()
+        try:
+            yield
+        finally:
+            del os.environ["RSYNC_PASSWORD"]
+
     def list_path(self, path: str) -> int:
         command = ["rsync", "--list-only", "--contimeout=20", "--timeout=60", f"{self.remoteStore}/{path}"]
-        return subprocess.run(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False).returncode
+        with self.logged_in():
+            return subprocess.run(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False).returncode
 
     def is_unavailable(self) -> bool:
         return self.list_path("") in UNAVAILABLE
@@ -61,7 +75,8 @@ class StagedSync(sync.RsyncRemoteSync):
         folders = [sync.resolve_store_path(self.architecture, package_hash) for package_hash in spec["remote_hashes"]]
         while True:
             self.wait_for_store()
-            super().fetch_tarball(spec)
+            with self.logged_in():
+                super().fetch_tarball(spec)
             if any(glob.glob(os.path.join(self.workdir, folder, "*.tar.gz")) for folder in folders):
                 return
             # Either the store does not have the package, or it has become unavailable.
@@ -90,7 +105,8 @@ class StagedSync(sync.RsyncRemoteSync):
             if self.list_path(f"{links}/") == NO_SUCH_FILE:
                 return
             try:
-                super().fetch_symlinks(spec)
+                with self.logged_in():
+                    super().fetch_symlinks(spec)
                 return
             except SystemExit:
                 if not self.is_unavailable():

@@ -22,10 +22,10 @@ import type { StoreLauncher } from "./storeLauncher";
 
 const RUNS = "/jobs/:job{[a-z0-9][a-z0-9.-]*}/runs";
 
-export function launcherRoutes(store: Pick<Store, "launcher" | "launchTokenFile">): Routes {
+export function launcherRoutes(store: Pick<Store, "launcher" | "config">): Routes {
     function openLauncher(c: HttpContext): StoreLauncher {
         const launcher = store.launcher ?? refuse(404, "this store launches no builds");
-        if (c.req.method === "POST" && !hasToken(c, store.launchTokenFile))
+        if (c.req.method === "POST" && !hasToken(c, store.config.launcher?.tokenFile))
             refuse(401, "This needs the `launchToken` of the stack's outputs.");
         return launcher;
     }

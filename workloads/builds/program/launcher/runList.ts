@@ -8,6 +8,7 @@ import { messageOf } from "../../../../programs/service/process";
 import { formatJson } from "../../../../programs/service/statusServer";
 import type { KnownTask } from "../../../../programs/service/tasks";
 import { putText } from "../delivery/files";
+import type { State } from "../runs";
 import type { Job, Variant } from "./settings";
 
 export interface Run {
@@ -51,6 +52,9 @@ interface Saved {
     readonly started?: readonly string[];
 }
 
+/** A host may be unreachable only briefly. */
+const UNREACHABLE_PATIENCE_MS = 30_000;
+
 /** In Metronome's form, by which `logs`, `tasks` and drains recognize the tasks of a job. */
 const createRunId = (nowMs: number): string =>
     new Date(nowMs).toISOString().replace(/\D/g, "").slice(0, 14) + randomBytes(3).toString("hex").slice(1);
@@ -61,6 +65,8 @@ export class RunList {
     /** Set while the file is out of date. */
     public trouble: string | undefined;
     private saved: Saved;
+    /** Since when runs have been unreachable, by their id. */
+    private unreachableMs = new Map<string, number>();
 
     public constructor(
         private readonly file: string,
@@ -173,6 +179,25 @@ export class RunList {
         const due = Object.entries(this.saved.due).filter(([job]) => this.jobs[job]?.schedule !== undefined);
         if (this.trouble !== undefined || due.length < Object.keys(this.saved.due).length)
             this.save({ due: Object.fromEntries(due) });
+    }
+
+    /**
+     * A run on a lost host counts as active, so it would hold up its job's schedule for as long as the host is away.
+     * @param stateOf the store's record of a run, by its id
+     */
+    public replaceLost(nowMs: number, stateOf: (id: string) => State | undefined): void {
+        const away = this.listActive().filter(({ task }) => task?.state === "unreachable");
+        this.unreachableMs = new Map(away.map(({ id }) => [id, this.unreachableMs.get(id) ?? nowMs]));
+        for (const { job, id, cause, createdMs } of away) {
+            const { schedule, startWithinSec = 0 } = this.jobs[job] ?? {};
+            const isLate = nowMs - (this.unreachableMs.get(id) ?? nowMs) >= UNREACHABLE_PATIENCE_MS;
+            const state = stateOf(id) ?? "lost";
+            // If the builder still reports to the store, only Mesos cannot reach it.
+            if (schedule === undefined || !isLate || state === "running") continue;
+            this.stop(job, id);
+            this.log(`run ${id} of ${job} stopped: its host is lost`);
+            if (state === "lost" && nowMs - createdMs <= startWithinSec * 1000) this.start({ job, cause }, createdMs);
+        }
     }
 
     private followSchedule(name: string, job: Job, nowMs: number, isBuilding: (build: string) => boolean): void {

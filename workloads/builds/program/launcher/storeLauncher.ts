@@ -51,12 +51,6 @@ const toActiveRun = ({ id, createdMs, task }: Run): ActiveRun => ({
 });
 
 export class StoreLauncher implements Launcher {
-    /** For tags and pull requests. */
-    public readonly forQueues: Launcher = {
-        listRuns: (job) => this.listRuns(job),
-        startRun: (job) => this.startRun(job, "queue"),
-        stopRun: (job, id) => this.stopRun(job, id),
-    };
     private readonly list: RunList;
     private framework: BuildFramework | undefined;
     /** What the framework was started with, as JSON. */
@@ -81,8 +75,9 @@ export class StoreLauncher implements Launcher {
         return this.list.start(request, this.options.now());
     }
 
-    public startRun(job: string, cause: Run["cause"] = "request"): Promise<string> {
-        return new Promise((resolve) => resolve(this.start({ job, cause })));
+    /** For tags and pull requests. */
+    public startRun(job: string): Promise<string> {
+        return new Promise((resolve) => resolve(this.start({ job, cause: "queue" })));
     }
 
     public stopRun(job: string, id: string): Promise<void> {
@@ -101,8 +96,8 @@ export class StoreLauncher implements Launcher {
         return owner.kind === "job" && this.list.hasTakenOver(owner.name, this.options.now());
     }
 
-    private hasReported(run: string): boolean {
-        return this.options.listRecords().some(({ task }) => task?.includes(run) === true);
+    private findRecord(run: string): RunRecord | undefined {
+        return this.options.listRecords().find(({ task }) => task?.includes(run) === true);
     }
 
     /** `up` changes the files while the store runs. @returns undefined when they cannot be read */
@@ -135,6 +130,7 @@ export class StoreLauncher implements Launcher {
             this.subscriptionError = undefined;
         }
         if (access === undefined) return;
+        this.list.replaceLost(now(), (id) => this.findRecord(id)?.state);
         this.list.advance(now(), (name) => listRecords().some((run) => run.build === name && run.state === "running"));
         const isChanged = JSON.stringify(access) !== this.accessText;
         if (isChanged) await this.stop();
@@ -149,7 +145,7 @@ export class StoreLauncher implements Launcher {
         const config = { name, user, failoverTimeoutSec: FAILOVER_TIMEOUT_SEC, pollSec: 1 };
         const masters = new MastersList(access.masters);
         const parts = { config, version, address, masters, store, credential, tls, log };
-        const tracker = new BuildTracker(access, this.list, (run) => this.hasReported(run), now());
+        const tracker = new BuildTracker(access, this.list, (run) => this.findRecord(run) !== undefined, now());
         const framework = new BuildFramework(parts, tracker, role);
         this.framework = framework;
         this.accessText = JSON.stringify(access);
@@ -194,7 +190,7 @@ export class StoreLauncher implements Launcher {
             runs: list.listActive().map((run) => ({ ...toActiveRun(run), job: run.job, host: run.task?.host })),
             mishaps: list.mishaps.flatMap((mishap) => {
                 const build = list.jobOf(mishap)?.build.name;
-                const isReported = mishap.run !== undefined && this.hasReported(mishap.run);
+                const isReported = mishap.run !== undefined && this.findRecord(mishap.run) !== undefined;
                 return build === undefined ? [] : { ...mishap, build, isReported };
             }),
             schedules: Object.keys(list.jobs).flatMap((job) => {

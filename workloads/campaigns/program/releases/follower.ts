@@ -162,7 +162,7 @@ export class ReleaseFollower {
         const { source } = this;
         const release = readUsed(folder.path) ?? (await this.findFirst());
         const runs = await source.listRuns().catch(() => []);
-        const isWithdrawn = source.copies.listWithdrawn(source.config.build).includes(release.run);
+        const isWithdrawn = source.ledger.listWithdrawn(source.config.build).includes(release.run);
         const standing = isWithdrawn ? "withdrawn" : runs.find(({ run }) => run === release.run)?.standing;
         const isBarred = standing === "withdrawn" || standing === "rejected";
         const note = `its release ${release.run} was ${standing}`;

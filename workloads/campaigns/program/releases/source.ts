@@ -2,10 +2,11 @@
 import { createWriteStream, existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { requestText, sendRequest } from "../../../../clients/http/request";
+import { sendRequest } from "../../../../clients/http/request";
+import { maskTicket, TICKET_HEADER } from "../../../../clients/releases/signature";
 import type { Delivered, PublishedRun } from "../../../../clients/releases/types";
 import { flush, renameDurably, sha256OfFile } from "../../../../programs/service/files";
-import { LedgerCopies } from "../../../../programs/service/ledgerCopies";
+import { LedgerReader } from "../../../../programs/service/ledgerReader";
 import { messageOf } from "../../../../programs/service/process";
 import type { ReleasesConfig, UsedRelease } from "../settings";
 
@@ -14,26 +15,27 @@ const SILENCE_MS = 120_000;
 /** Another part of the chain has yet to act. That part reports its own failures. */
 export class NotYet extends Error {}
 
-async function download(url: string, file: string): Promise<void> {
-    const { text } = await requestText(url.replace(/tar\.gz$/, "sha256"), { headers: {} }, SILENCE_MS);
-    await pipeline(await sendRequest(url, {}, SILENCE_MS), createWriteStream(`${file}.part`));
-    if (!text.startsWith(await sha256OfFile(`${file}.part`)))
-        throw new Error(`${url} does not have its published digest`);
+async function download(url: string, file: string, sha256: string, ticket: string): Promise<void> {
+    const response = await sendRequest(url, { headers: { [TICKET_HEADER]: ticket } }, SILENCE_MS);
+    if (response.statusCode !== 200) throw new Error(`${url} answers HTTP ${response.resume().statusCode}`);
+    await pipeline(response, createWriteStream(`${file}.part`));
+    if ((await sha256OfFile(`${file}.part`)) !== sha256)
+        throw new Error(`${url} does not have the digest that the store's ledger gives`);
     await flush(`${file}.part`);
     renameDurably(`${file}.part`, file);
 }
 
 export class ReleaseSource {
-    public readonly copies: LedgerCopies;
+    public readonly ledger: LedgerReader;
     private runs: readonly PublishedRun[] | undefined;
 
-    /** @param dir keeps the tarballs, and the copy of the ledger */
+    /** @param dir keeps the tarballs, and the withdrawals that the campaign has seen */
     public constructor(
         public readonly config: ReleasesConfig,
         public readonly dir: string,
     ) {
         mkdirSync(dir, { recursive: true });
-        this.copies = new LedgerCopies(config, join(dir, "ledgers"));
+        this.ledger = new LedgerReader(config, join(dir, "ledgers"));
     }
 
     /**
@@ -42,10 +44,10 @@ export class ReleaseSource {
      */
     public async listRuns(): Promise<readonly PublishedRun[]> {
         const { build } = this.config;
-        // Waiting would not repair a damaged copy.
-        this.copies.find(build);
+        // Waiting would not repair a damaged list.
+        this.ledger.listWithdrawn(build);
         try {
-            this.runs = (await this.copies.read(build)).runs;
+            this.runs = (await this.ledger.read(build)).runs;
         } catch (error) {
             if (this.runs === undefined) throw new NotYet(`waiting for the store: ${messageOf(error)}`);
         }
@@ -82,7 +84,13 @@ export class ReleaseSource {
     public async fetchTarball({ run, format, location }: UsedRelease): Promise<string | undefined> {
         if (format === "cvmfs") return undefined;
         const file = join(this.dir, `${run}.tar.gz`);
-        if (!existsSync(file)) await download(location, file);
+        if (existsSync(file)) return file;
+        // The delivery has signed the digest for the store, and the store for this campaign.
+        const published = (await this.listRuns()).find((one) => one.run === run);
+        const { sha256, ticket, detail = "" } = (published && this.findItem(published)) ?? {};
+        if (sha256 === undefined) throw new NotYet(`waiting for the delivery of ${run}`);
+        const { identity } = this.config;
+        await download(location, file, sha256, ticket && identity ? maskTicket(ticket, identity.keyFile, detail) : "");
         return file;
     }
 

@@ -25,33 +25,31 @@ let server: Server;
 let url: string;
 let delivery: Delivery;
 let nowMs = 0;
-/** Of the runs 1, 2 and so on. Without any, all runs are released. The store is one of version 1.3. */
+/** Of the runs 1, 2 and so on. Without any, all runs are released. */
 let standings: Standing[] = [];
 
 const has = (...programs: string[]): boolean => spawnSync("bash", ["-c", `type ${programs.join(" ")}`]).status === 0;
 const testIf = (condition: boolean): jest.It => (condition ? test : test.skip);
 
-const listReleased = (build: string): object[] =>
-    listNames(join(store, "releases", build))
-        .filter((name) => name.startsWith(`${build}-`) && name.endsWith(".json"))
-        .map((name) => ({ build, run: name.replace(/\.json$/, ""), standing: "released" }));
+function describeLedger(build: string): object {
+    const stored = listNames(join(store, "releases", build)).flatMap((name) => /^(.+-.+)\.json$/.exec(name)?.[1] ?? []);
+    const listed =
+        build === "daily.el9" && standings.length > 0
+            ? standings.map((standing, index) => ({ run: runName(index + 1), standing }))
+            : stored.map((run) => ({ run, standing: "released" }));
+    const runs = listed.reverse().map((run) => ({ ...run, build, isNeeded: run.standing === "held" }));
+    const released = runs.filter(({ standing }) => standing === "released" && !build.includes(".now."));
+    return { runs, tags: [], succession: released.map(({ run }) => run) };
+}
 
 beforeAll(async () => {
     await buildPackages(top);
-    const routes = createRoutes().get("/releases/:file{[^/]+\\.json}", (c) => {
-        const runs = standings.map((standing, index) => ({
-            build: "daily.el9",
-            run: runName(index + 1),
-            standing,
-            wasHeld: true,
-            isNeeded: standing === "held",
-        }));
-        const build = c.req.param("file").slice(0, -".json".length);
-        return c.json((build === "daily.el9" && runs.length > 0 ? runs : listReleased(build)).reverse());
-    });
+    const routes = createRoutes().get("/releases/:build/ledger.json", (c) =>
+        c.json(describeLedger(c.req.param("build"))),
+    );
     routes.get("/store/*", (c) => answerStorePath(c, store));
     // Each test has a delivery of its own.
-    routes.get("*", (c) => deliveryRoutes(out, delivery).fetch(c.req.raw, c.env));
+    routes.get("*", (c) => deliveryRoutes(delivery).fetch(c.req.raw, c.env));
     server = await startHttpServer({ port: 0, host: "127.0.0.1" }, routes);
     url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }, 300_000);
@@ -111,7 +109,7 @@ describe("tarballs", () => {
             ...["json", "sha256", "tar.gz"].map((end) => `${runName(2)}.${end}`),
             "latest.tar.gz",
         ]);
-        expect(listNames(out)).toEqual(["files"]);
+        expect(listNames(out)).toEqual(["files", "state"]);
     });
 
     test("runs of older versions are skipped, and candidates are left out by default", async () => {
@@ -172,15 +170,14 @@ describe("packages", () => {
         has("apt-get", "dnf", "rpmbuild", "createrepo_c", "gpg-agent");
 
     testIf(canInstall).each(["deb", "rpm"] as const)(
-        "%s: signed, upgraded, side by side, and removed",
+        "%s: signed without a setting, upgraded with another key, side by side, and removed",
         async (format) => {
             const manage = managers[format];
-            const unsigned = { name: "sw", formats: [format] };
-            const packages = { ...unsigned, signingKeyFile: join(dir, "key") };
+            const byDefault = { name: "sw", formats: [format] };
+            const packages = { ...byDefault, signingKeyFile: join(dir, "key") };
             publishRelease(store, CANDIDATE, "2");
-            expect(await deliver({ packages: unsigned, candidates: true })).toBe("");
-            await makeKey();
-            expect(await deliver({ packages })).toBe("");
+            expect(await deliver({ packages: byDefault, candidates: true })).toBe("");
+            expect(statSync(join(out, "state/signing.key")).mode & 0o77).toBe(0);
             await manage(`install sw-daily.el9 sw-${CANDIDATE}`);
             expect(listNames(`${installed}/Packages/App`)).toEqual(["1-local1", "2-local1"]);
             expect(readlinkSync(`${installed}/Releases/daily.el9/latest`)).toBe(runName(1));
@@ -211,10 +208,10 @@ describe("packages", () => {
             await shell(`find scratch -name '*.rpm' -exec touch -d @${second} {} +`, out);
             return output;
         });
-        const unsigned = { name: "sw", formats: ["rpm" as const] };
-        expect(await deliver({ packages: unsigned })).toBe("");
+        const byDefault = { name: "sw", formats: ["rpm" as const] };
+        expect(await deliver({ packages: byDefault })).toBe("");
         await makeKey();
-        expect(await deliver({ packages: { ...unsigned, signingKeyFile: join(dir, "key") } })).toBe("");
+        expect(await deliver({ packages: { ...byDefault, signingKeyFile: join(dir, "key") } })).toBe("");
         await managers.rpm("install sw-daily.el9");
         expect(listNames(`${installed}/Packages/App`)).toEqual(["1-local1"]);
     });

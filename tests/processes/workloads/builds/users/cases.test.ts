@@ -35,7 +35,7 @@ async function begin(tag: string): Promise<void> {
     await chain.release(tag);
 }
 
-chainTest("a store that is lost or set back waits for the others, and learns from them", async () => {
+chainTest("a store that is lost or set back learns from ZooKeeper, and waits for its deliveries", async () => {
     await begin("v4.3");
     await chain.backUp("store");
     await chain.release("v4.4");
@@ -46,16 +46,16 @@ chainTest("a store that is lost or set back waits for the others, and learns fro
     await chain.calm();
     chain.recipes++;
     for (const from of ["backup", undefined] as const) {
-        await chain.stop("physics");
+        await chain.stop("grid");
         await chain.replace("store", from);
         await chain.calm();
         expect(await describe("store")).toMatchObject({
             state: "failing",
-            text: expect.stringContaining("not yet heard from validation physics") as string,
+            text: expect.stringContaining("not yet heard from the delivery grid") as string,
         });
         expect(await readMetrics()).toContain("builds_chain_held 1");
         expect((await chain.decide("accept", "v5.0")).status).toBe(409);
-        await chain.start("physics");
+        await chain.start("grid");
         await chain.calm();
         expect((await describe("store")).state).toBe("ok");
         expect(chain.store.ledger.list(BUILD).map(({ standing }) => standing)).toEqual([
@@ -83,24 +83,67 @@ chainTest("a store that is lost or set back waits for the others, and learns fro
     expect([await listLatest(chain), find("v4.4")?.version]).toEqual([["v4.4"], "reco v4.4-2"]);
 });
 
-chainTest("a restart waits for nobody, and a release manager can end a hold", async () => {
+chainTest("a restart waits only for ZooKeeper, which repairs a damaged file", async () => {
     await begin("v1");
     await chain.stop("web", "store");
-    await chain.start("store");
-    expect(chain.store.ledger.hold).toBeUndefined();
-    await chain.stop("store");
     write(chain.path("store/ledger", `${find("v1")?.run}.json`), "{");
+    chain.zookeeper.isUp = false;
     await chain.start("store");
     await chain.release("v2");
-    expect([find("v1")?.isLatest, find("v2"), list()]).toEqual([
-        true,
-        undefined,
-        expect.stringContaining("not yet heard from delivery web"),
-    ]);
-    expect((await chain.post("resume")).status).toBe(200);
+    expect([find("v1"), find("v2"), list()]).toEqual([undefined, undefined, expect.stringContaining("from ZooKeeper")]);
+    chain.zookeeper.isUp = true;
     await chain.calm();
-    expect((await use(chain, "grid")).latest["env.sh"]).toBe("v2");
+    expect([find("v1")?.standing, (await use(chain, "grid")).latest["env.sh"]]).toEqual(["released", "v2"]);
 });
+
+chainTest("without ZooKeeper, a withdrawal applies, but is confirmed only when it is repeated", async () => {
+    await begin("v1");
+    await chain.release("v2");
+    await chain.backUp("store");
+    chain.zookeeper.isUp = false;
+    expect(await chain.decide("withdraw", "v2")).toEqual({
+        status: 503,
+        text: expect.stringContaining("not confirmed") as string,
+    });
+    await chain.calm();
+    expect([await listLatest(chain), (await describe("store")).text]).toEqual([
+        ["v1"],
+        expect.stringContaining("cannot save the ledger"),
+    ]);
+    chain.zookeeper.isUp = true;
+    expect((await chain.decide("withdraw", "v2")).status).toBe(200);
+    await chain.replace("store", "backup");
+    expect([find("v2")?.standing, find("v1")?.isLatest]).toEqual(["withdrawn", true]);
+});
+
+chainTest(
+    "if ZooKeeper is restored too, the store waits for a release manager, and users never get what was withdrawn",
+    async () => {
+        await begin("v1");
+        await chain.release("v2");
+        await chain.backUp("store");
+        const backup = new Map(chain.zookeeper.nodes);
+        await chain.decide("withdraw", "v2");
+        await chain.calm();
+        for (const nodes of [undefined, backup]) {
+            chain.zookeeper.restore(nodes);
+            await chain.replace("store", "backup");
+            await chain.stop("store");
+            await chain.start("store");
+            await chain.calm();
+            expect((await describe("store")).text).toContain("the latest decisions may be missing");
+        }
+        expect((await chain.post("resume")).status).toBe(200);
+        await chain.calm();
+        expect([await listLatest(chain), (await describe("store")).text]).toEqual([
+            ["v1"],
+            expect.stringContaining("--withdraw v2` again"),
+        ]);
+        await chain.decide("withdraw", "v2");
+        await chain.release("v3");
+        expect([await listLatest(chain), (await describe("store")).state]).toEqual([["v3"], "ok"]);
+    },
+);
 
 chainTest(
     "a patch is compared with its own series, and neither it nor a prerelease is latest without a decision",
@@ -157,7 +200,7 @@ chainTest("what answers at the port of a validation or of the store is not belie
     await begin("v1");
     await chain.release("v2", 2);
     const run = find("v2")?.run ?? "";
-    const recorded = await (await fetch(`${chain.urlOf("physics")}ledgers.json?challenge=earlier`)).text();
+    const recorded = await (await fetch(`${chain.urlOf("physics")}verdicts.json?challenge=earlier`)).text();
     const forged = { ...chain.store.ledger.describe(BUILD), succession: [run] };
     const answers = [
         ["physics", (path: string) => JSON.stringify(path === "/verdicts.json" ? { [run]: { state: "passed" } } : [])],

@@ -1,6 +1,6 @@
 /**
  * The real store, two deliveries, a validation and a production in this process, each with its own folder, key and port. They act only when the
- * test says so. The test plays the builder, and the workers of the validation.
+ * test says so. The test plays the builder, the workers of the validation, and ZooKeeper.
  */
 import { createHash, createHmac } from "node:crypto";
 import fs from "node:fs";
@@ -11,6 +11,7 @@ import { startHttpServer } from "../../../../../programs/service/httpServer";
 import { Delivery } from "../../../../../workloads/builds/program/delivery/delivery";
 import { deliveryRoutes } from "../../../../../workloads/builds/program/delivery/serve";
 import { deliverySchema } from "../../../../../workloads/builds/program/delivery/settings";
+import { ensureKey } from "../../../../../workloads/builds/program/delivery/signing";
 import { startPageServer } from "../../../../../workloads/builds/program/serve";
 import { storeSchema, type StoreText } from "../../../../../workloads/builds/program/settings";
 import { Store, type StoreStatus } from "../../../../../workloads/builds/program/store";
@@ -18,7 +19,10 @@ import type { Progress } from "../../../../../workloads/campaigns/program/manage
 import { CampaignRun } from "../../../../../workloads/campaigns/program/run";
 import { startCampaignServer } from "../../../../../workloads/campaigns/program/server";
 import { campaignSchema } from "../../../../../workloads/campaigns/program/settings";
+import { MemoryEnsemble } from "../../../../fakes/zooKeeperSession";
 import { reservePort } from "../../../../support/ports";
+import { releaseSite } from "../../../../support/releaseSite";
+import { planOf } from "../../../../unit/site/sites";
 import { shell } from "../delivery/store";
 
 export const BUILD = "tagged.el9";
@@ -33,6 +37,12 @@ const IDLE_LAUNCHER = {
     startRun: () => Promise.resolve("1"),
     stopRun: () => Promise.resolve(),
 };
+
+/** What a site gets that has a validation `physics`, and does not set `waitFor`. */
+const PLANNED = planOf(releaseSite({ "workloads builds releases daily waitFor": undefined })).workloads.releaseChains;
+
+/** Creating one takes seconds, so all chains of a suite use the same. */
+let signingKey: string | undefined;
 
 const digest = (algorithm: string, data: string | Buffer): string => createHash(algorithm).update(data).digest("hex");
 
@@ -55,6 +65,7 @@ export class Chain {
     /** Changes the hashes of later builds. */
     public recipes = 0;
     public readonly log: string[] = [];
+    public readonly zookeeper = new MemoryEnsemble();
     public store!: Store;
     private readonly deliveries = new Map<Part, Delivery>();
     private readonly campaigns = new Map<Part, CampaignRun>();
@@ -77,6 +88,9 @@ export class Chain {
         ) as Chain["ports"];
         const chain = new Chain(fs.realpathSync(dir), ports, settings);
         for (const id of Object.values(IDS)) write(chain.path("keys", id), `key of ${id}`);
+        if (signingKey === undefined) await ensureKey(chain.path("signing.key"), "test");
+        signingKey ??= fs.readFileSync(chain.path("signing.key"), "utf8");
+        write(chain.path("signing.key"), signingKey);
         write(chain.path("logins"), "builder:secret\n");
         write(chain.path("token"), "token");
         write(chain.path("raw"), "");
@@ -104,7 +118,7 @@ export class Chain {
 
     private identify = (part: keyof typeof IDS) => ({ part: IDS[part], keyFile: this.path("keys", IDS[part]) });
 
-    private startStore(): Promise<Server> {
+    private async startStore(): Promise<Server> {
         const config = storeSchema.parse({
             ...{ dir: this.path("store"), freeMiB: 0, ports: { rsync: 1, git: 2, page: this.ports.store } },
             ...{ user: "builder", secretsFile: this.path("logins"), tokenFile: this.path("token") },
@@ -112,7 +126,7 @@ export class Chain {
             mirror: { everySec: 600, sources: {} },
             deliveries: { grid: this.urlOf("grid"), web: this.urlOf("web") },
             follow: { builds: [{ job: "job", build: BUILD, source: "reco", tags: "v*", everySec: 1 }] },
-            chains: { [BUILD]: { validations: { physics: this.urlOf("physics") }, waitFor: ["physics"], pinned: [] } },
+            chains: { [BUILD]: { ...PLANNED?.["daily.el9"], validations: { physics: this.urlOf("physics") } } },
             ...this.settings.store,
         });
         this.store = new Store({
@@ -120,7 +134,9 @@ export class Chain {
             version: "test",
             log: (line) => this.log.push(`store: ${line}`),
             now: () => this.nowMs,
+            inZooKeeper: this.zookeeper.connect,
         });
+        await this.store.watcher.saveChanges();
         this.store.mirror.readDeclaredRefs = () =>
             Promise.resolve([...this.tags.keys()].map((tag) => `1\trefs/tags/${tag}\n`).join(""));
         return startPageServer(this.ports.store, this.store);
@@ -130,7 +146,10 @@ export class Chain {
         for (const folder of [this.mount, this.path("grid/spool")]) fs.mkdirSync(folder, { recursive: true });
         const targets = {
             grid: { cvmfs: { repository: REPOSITORY, configDir: this.dir, prune: true } },
-            web: { tarballs: true, packages: { name: "sw", formats: ["deb"] } },
+            web: {
+                tarballs: true,
+                packages: { name: "sw", formats: ["deb"], signingKeyFile: this.path("signing.key") },
+            },
         };
         const config = deliverySchema.parse({
             ...{
@@ -144,7 +163,7 @@ export class Chain {
         const log = (line: string): void => void this.log.push(`${part}: ${line}`);
         const delivery = new Delivery({ config, signal: new AbortController().signal, log, now: () => this.nowMs });
         this.deliveries.set(part, delivery);
-        return startHttpServer({ port: this.ports[part] }, deliveryRoutes(config.dir, delivery));
+        return startHttpServer({ port: this.ports[part] }, deliveryRoutes(delivery));
     }
 
     private startCampaign(part: "physics" | "pilot"): Promise<Server> {
@@ -214,6 +233,7 @@ export class Chain {
         await this.store.watcher.watch();
         await this.store.processRuns();
         await this.store.followers[0]?.advance(IDLE_LAUNCHER);
+        await this.store.watcher.saveChanges();
     }
 
     /** The folder of the software that a campaign works with. */
@@ -319,6 +339,7 @@ export class Chain {
         write(`${out}/result.json`, JSON.stringify(result));
         fs.renameSync(out, this.path("store/incoming", run));
         await this.store.processRuns();
+        await this.store.watcher.saveChanges();
         return tag;
     }
 

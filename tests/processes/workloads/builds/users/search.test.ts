@@ -1,11 +1,11 @@
 /**
- * A seeded search through tags in any order, failed builds, decisions, crashes, and the loss and restore of each part. It judges by what
- * users get, and keeps its own account of which part can know which decision.
+ * A seeded search through tags in any order, failed builds, decisions, crashes, and the loss and restore of each part and of ZooKeeper. The
+ * store is also lost just after each decision. It judges by what users get.
  */
 import fs from "node:fs";
 import { countRuns } from "../../../../support/searches";
 import { below, chance } from "../../../../unit/clients/scheduler/random";
-import { BUILD, Chain, type Part, PARTS } from "./chain";
+import { Chain, type Part, PARTS } from "./chain";
 import { canBeUser, listLatest, type Offer, use } from "./user";
 
 /** Lowest first. */
@@ -15,13 +15,13 @@ const STEPS = 45;
 
 class Play {
     public readonly story: string[] = [];
-    /** By part, the decisions that it has seen, such as "withdraw v1.2". */
-    private readonly seen = new Map<Part, Set<string>>(PARTS.map((part) => [part, new Set()]));
-    private readonly backups = new Map<Part, Set<string>>();
+    private readonly withdrawn = new Set<string>();
+    private hasDecided = false;
+    private zookeeperBackup = new Map<string, Buffer>();
     /** They have agreed with a reference, or were accepted, or came first. */
     private readonly approved = new Set<string>();
     /** They are being validated again, or have failed that. */
-    private readonly reopened = new Map<string, string>();
+    private readonly reopened = new Set<string>();
     private readonly offers = new Map<Part, Offer>();
     private readonly promoted = new Set<string>();
     /** The deliveries whose `latest` may go down, because a decision has yet to reach them. */
@@ -33,20 +33,8 @@ class Play {
     ) {}
 
     private pick = <T>(items: readonly T[]): T => items[below(this.random, items.length)] as T;
-    private knowledgeOf = (part: Part): Set<string> => this.seen.get(part) ?? new Set();
-    private listKnown = (): string[] => [...new Set(PARTS.flatMap((part) => [...this.knowledgeOf(part)]))];
-
-    private isBarred(tag: string): boolean {
-        const known = this.listKnown();
-        return (
-            !this.approved.has(tag) || known.includes(`withdraw ${tag}`) || known.includes(this.reopened.get(tag) ?? "")
-        );
-    }
-
-    private tell(from: Part, to: Part): void {
-        if (this.chain.isUp(from) && this.chain.isUp(to))
-            for (const fact of this.knowledgeOf(from)) this.knowledgeOf(to).add(fact);
-    }
+    private isBarred = (tag: string): boolean =>
+        !this.approved.has(tag) || this.withdrawn.has(tag) || this.reopened.has(tag);
 
     /** Nothing that a delivery changes may be wrong. */
     private async judgeChange(part: "grid" | "web"): Promise<void> {
@@ -71,7 +59,7 @@ class Play {
 
     /** After a round of a delivery and one of the store. */
     private async judgePages(part: "grid" | "web"): Promise<void> {
-        const { releases = [], troubles, problems = [] } = await this.chain.readStatus();
+        const { releases, troubles, problems } = await this.chain.readStatus();
         if (troubles.length > 0 || problems.some(({ text }) => text.includes(`delivery ${part}`))) return;
         const { latest = {}, named = [] } = this.offers.get(part) ?? {};
         const shown = /^reco (.*)-\d+$/.exec(releases.find(({ isLatest }) => isLatest)?.version ?? "")?.[1] ?? "";
@@ -88,8 +76,6 @@ class Play {
             if (isPassed && (wasCompared || this.approved.size === 0)) this.approve(tag);
         }
         if (isCut) return judgement;
-        if (part === "store") for (const other of PARTS) this.tell(other, part);
-        else this.tell("store", part);
         if ((part === "grid" || part === "web") && this.chain.isUp(part)) await this.judgeChange(part);
         return judgement;
     };
@@ -104,7 +90,7 @@ class Play {
         await this.chain.calm(this.act);
         expect((await this.chain.readStatus()).troubles).toEqual([]);
         for (const part of ["grid", "web"] as const) await this.judgePages(part);
-        const { problems = [] } = await this.chain.readStatus();
+        const { problems } = await this.chain.readStatus();
         if (problems.length === 0) this.mayFall.clear();
     }
 
@@ -119,7 +105,9 @@ class Play {
     private async decide(): Promise<string> {
         const { chain } = this;
         if (!chain.isUp("store")) return "no decision";
-        const { releases = [] } = await chain.readStatus();
+        // So the store mostly loses only the decision, and keeps its packages.
+        if (this.random() < 0.7) await this.backUp("store");
+        const { releases } = await chain.readStatus();
         const action = this.pick(["withdraw", "withdraw", "accept", "accept", "promote", "retry", "retry"]);
         const likely = releases.filter(({ standing, isLatest }) =>
             action === "withdraw" ? isLatest : standing === "rejected",
@@ -131,49 +119,37 @@ class Play {
         const own = releases.filter(({ version }) => version.replace(/-\d+$/, "") === `reco ${tag}`);
         const isByRun = own.length === 1 && this.random() < 0.5;
         const { status, text } = await (isByRun ? chain.post(`${own[0]?.run}/${action}`) : chain.decide(action, tag));
-        if (status === 200) {
-            const fact =
-                action === "withdraw"
-                    ? `withdraw ${isByRun ? own[0]?.run : tag}`
-                    : `${action} ${tag} ${this.story.length}`;
-            this.knowledgeOf("store").add(fact);
-            if (action === "withdraw" && isByRun) this.knowledgeOf("store").add(`withdraw ${tag}`);
-            if (action === "accept") this.approve(tag);
-            if (action === "promote") this.promoted.add(tag);
-            if (action === "retry" && text.includes("another validation") && own.length === 1)
-                this.reopened.set(tag, fact);
-            // Somebody wants another build of a tag of which only one run was withdrawn.
-            if (action === "retry" && text.includes("is queued for tagged")) this.forget(`withdraw ${tag}`);
-            if (action !== "accept") this.mayFall.add("grid").add("web");
-        }
-        return `${action} ${tag}${isByRun ? " by its run" : ""}: ${text.replaceAll("\n", " ")}`;
-    }
-
-    private forget(fact: string): void {
-        for (const facts of [...this.seen.values(), ...this.backups.values()]) facts.delete(fact);
+        const told = `${action} ${tag}${isByRun ? " by its run" : ""}: ${text.replaceAll("\n", " ")}`;
+        if (status !== 200) return told;
+        if (action === "withdraw") this.withdrawn.add(tag);
+        if (action === "accept") this.approve(tag);
+        if (action === "promote") this.promoted.add(tag);
+        if (action === "retry" && text.includes("another validation") && own.length === 1) this.reopened.add(tag);
+        // Somebody wants another build of a tag of which only one run was withdrawn.
+        if (action === "retry" && text.includes("is queued for tagged")) this.withdrawn.delete(tag);
+        if (action !== "accept") this.mayFall.add("grid").add("web");
+        this.hasDecided = true;
+        return `${told}; then ${await this.replace("store", this.pick(["backup", "backup", undefined] as const))}`;
     }
 
     private async replace(part: Part, from?: "backup"): Promise<string> {
-        // With all parts lost, it would be a new site.
-        const witnesses = ["store", "grid/cvmfs", "web", "physics"].filter((other) => !other.startsWith(part));
-        const hasHistory = (other: string): boolean =>
-            fs.readdirSync(this.chain.path(other), { recursive: true }).some((name) => name.includes(`${BUILD}-`));
-        if (
-            from === undefined
-                ? !witnesses.some((other) => fs.existsSync(this.chain.path(other)) && hasHistory(other))
-                : !this.backups.has(part)
-        )
-            return "nothing";
-        const known = this.listKnown();
         await this.chain.replace(part, from);
-        this.seen.set(part, new Set(from && this.backups.get(part)));
-        // A decision that has come back from a backup, or that nobody knows any more.
-        if (this.listKnown().sort().join() !== known.sort().join()) this.mayFall.add("grid").add("web");
         if (part === "grid" || part === "web") {
             this.offers.set(part, await use(this.chain, part));
-            if (known.length > 0) this.mayFall.add(part);
+            if (this.hasDecided) this.mayFall.add(part);
         }
         return `${from === undefined ? "lose" : "restore"} ${part}`;
+    }
+
+    /** A store that was not running meanwhile cannot know that its files are current. */
+    private async replaceZooKeeper(): Promise<string> {
+        const { chain } = this;
+        const [isRestored, wasUp] = [this.random() < 0.5, chain.isUp("store")];
+        chain.zookeeper.restore(isRestored ? this.zookeeperBackup : undefined);
+        await chain.start("store");
+        if (!wasUp) expect((await chain.post("resume")).text).toContain("resumed");
+        await this.act("store");
+        return `${isRestored ? "restore" : "lose"} ZooKeeper${wasUp ? "" : ", start the store and resume"}`;
     }
 
     /** From some moment on, no file is replaced any more. Then all parts start again. */
@@ -209,11 +185,7 @@ class Play {
         if (chain.isUp("store") && chain.isUp(part)) {
             const describe = async (): Promise<string> =>
                 JSON.stringify(
-                    (await chain.readStatus()).releases?.map(({ run, standing, isLatest }) => [
-                        run,
-                        standing,
-                        isLatest,
-                    ]),
+                    (await chain.readStatus()).releases.map(({ run, standing, isLatest }) => [run, standing, isLatest]),
                 );
             const before = await describe();
             for (const next of [part, "store"] as const) await this.act(next);
@@ -237,6 +209,7 @@ class Play {
             [2, () => this.backUp(part)],
             [3, () => this.replace(part, "backup")],
             [2, () => this.replace(part)],
+            [1, () => this.replaceZooKeeper()],
         ];
         const event = pick(events.flatMap(([weight, one]) => Array<typeof one>(weight).fill(one)));
         this.story.push(await event());
@@ -244,7 +217,7 @@ class Play {
 
     public async backUp(part: Part): Promise<string> {
         await this.chain.backUp(part);
-        this.backups.set(part, new Set(this.knowledgeOf(part)));
+        if (part === "store") this.zookeeperBackup = new Map(this.chain.zookeeper.nodes);
         return `back up ${part}`;
     }
 
@@ -256,7 +229,7 @@ class Play {
         await chain.decide("accept", "v99");
         await chain.calm();
         const { troubles, problems } = await chain.readStatus();
-        expect([await listLatest(chain), troubles, problems?.filter(({ text }) => text.includes("delivery"))]).toEqual([
+        expect([await listLatest(chain), troubles, problems.filter(({ text }) => text.includes("delivery"))]).toEqual([
             ["v99"],
             [],
             [],
