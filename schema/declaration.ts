@@ -2467,7 +2467,7 @@ export type SiteDeclaration = {
             clientId: string;
             /** Groups whose members may read all pages; `*` stands for everybody with an account. A campaign's `owners` and the `releaseManagers` can always read their own page. */
             readers: Array<string>;
-            /** Scopes to ask for. Some issuers list groups only with the scope `groups`. @default "openid email profile" */
+            /** Scopes to ask for. Dex lists groups only with the scope `groups`; Keycloak refuses that scope. @default "openid email profile" */
             scope?: string | undefined;
             /** Claim with the name that is recorded with each action. @default "email" */
             nameClaim?: string | undefined;
@@ -2475,7 +2475,7 @@ export type SiteDeclaration = {
             groupsClaim?: string | undefined;
             /** Time after which the issuer is asked about a person again, in seconds. Somebody who is removed from a group keeps its rights for at most this long. Allowed: 1 or more. @default 300 */
             sessionSec?: number | undefined;
-            /** Release archive of oauth2-proxy 7.15 or newer, with `oauth2-proxy` in its top folder. Default: none; `program` is required then. */
+            /** Release archive of oauth2-proxy 7.15.6 or newer, with `oauth2-proxy` in its top folder. Default: none; `program` is required then. */
             tarball?: {
                 /** Location of the file: a URL (`http(s)://…`) that the hosts can reach, or a path on the machine that runs Pulumi, absolute or relative to the project's folder. */
                 source: string;

@@ -4,6 +4,7 @@ import { REPORT_PATH } from "../../clients/discoveryReport";
 import { formatHttpsPort } from "../../common/formats/url";
 import type { AddressHolders } from "./addressHolders";
 import { type Backend, BackendList, type RoutedApp, type Server } from "./backends";
+import { MAX_HEADER_BYTES } from "../service/connectionLimits";
 import { renderPageRedirect, renderPageRoutes, renderPageSections, REQUEST_HOST } from "./pageRules";
 import type { Service } from "./services";
 import type { BalancerSettings, BalancerTls } from "./settings";
@@ -225,6 +226,8 @@ export function renderHaproxy(
         `    maxconn ${maxConnections}`,
         drainSec === 0 ? `    mworker-max-reloads ${MAX_RELOADS}` : `    hard-stop-after ${drainSec}s`,
         ...(httpsPort === undefined ? [] : ["    ssl-default-bind-options ssl-min-ver TLSv1.2"]),
+        // A request must fit into one buffer, with all the groups of its sender.
+        ...(pages?.login === undefined ? [] : [`    tune.bufsize ${MAX_HEADER_BYTES}`]),
         "",
         "defaults",
         "    log global",

@@ -52,7 +52,9 @@ export function renderPageRoutes(pages: BalancedPages): string[] {
 
 function renderPage(page: BalancedPage, { certificate, authorities }: BalancedPages): string[] {
     const { name, servers, port, hasLeader } = page;
-    const tls = `ssl crt ${certificate} ca-file ${authorities} verify required verifyhost ${pageCertificateName(name)}`;
+    const own = pageCertificateName(name);
+    // Without `sni`, HAProxy 3.3 and later check the certificate against the request's host name, not against `verifyhost`.
+    const tls = `ssl crt ${certificate} ca-file ${authorities} verify required verifyhost ${own} sni str(${own})`;
     const check = servers.length > 1 ? " check" : "";
     return [
         "",
@@ -73,6 +75,8 @@ function renderLogin({ list, login }: BalancedPages): string[] {
     if (login === undefined) return [];
     const down = "Nobody can log in at present. Scripts with a token still work; pulumi-mesos status says more.";
     const expired = "Your login has expired, so nothing was done. Go back, reload the page, and try again.";
+    const refused =
+        "The login has failed. If the issuer has not verified your email address, ask its administrator to do so. Otherwise, open the page again.";
     return [
         "",
         "backend pages:login",
@@ -83,6 +87,8 @@ function renderLogin({ list, login }: BalancedPages): string[] {
         "    http-request set-var(txn.is_action) bool(true) if { method POST }",
         // The way to the issuer would drop the action.
         `    http-response ${renderText(403, expired)} if { var(txn.is_action) -m found } { status 302 }`,
+        "    http-request set-var(txn.is_callback) bool(true) if { path /oauth2/callback }",
+        `    http-response ${renderText(403, refused)} if { var(txn.is_callback) -m found } { status 403 }`,
         `    server proxy unix@${login.proxySocket} check`,
         "",
         "frontend pages:admitted",

@@ -2,7 +2,7 @@
  * `login.js FILE` keeps oauth2-proxy running, and reports on it. oauth2-proxy cannot start while its issuer is down. That is no fault of
  * this host and must not stop a rollout, so `/health` fails only if the issuer answers and oauth2-proxy does not.
  */
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { connect } from "node:net";
@@ -16,7 +16,7 @@ import { exitWith, logLine, messageOf } from "../service/process";
 import { createMetric, formatMetrics } from "../service/prometheus";
 import { createRoutes, type Routes, say } from "../service/routes";
 import { answerMetrics } from "../service/statusServer";
-import type { LoginFile } from "./settings";
+import { findOldProxy, type LoginFile, OLDEST_PROXY } from "./settings";
 
 const RESTART_MS = 2000;
 const ASK_ISSUER_MS = 10_000;
@@ -93,6 +93,9 @@ const reportRoutes = (socket: string, issuerTrouble: () => string | undefined): 
 async function supervise(file: string | undefined): Promise<void> {
     if (file === undefined) exitWith(2, "usage: login.js FILE");
     const settings = readJson(file) as LoginFile;
+    const old = findOldProxy(execFileSync(settings.command[0], ["--version"], { encoding: "utf8" }));
+    if (old !== undefined)
+        exitWith(1, `oauth2-proxy ${old} is not safe to use; set pages.login.tarball to ${OLDEST_PROXY} or newer`);
     void keepProxyRunning(settings);
     let issuerTrouble = await findIssuerTrouble(settings);
     await startHttpServer(

@@ -7,7 +7,7 @@ import { type HttpOptions, startHttpServer } from "../service/httpServer";
 import { type HttpContext, type HttpEnv, refuse, type Routes, say } from "../service/routes";
 import { hasToken, readLogin } from "../service/token";
 import { followPageFiles } from "./pageFiles";
-import { BALANCER_NAME, FORWARDED, type PageAccess } from "./settings";
+import { BALANCER_NAME, FORWARDED, type PageAccess, type PageGroups } from "./settings";
 
 export interface PageOptions extends Omit<HttpOptions, "guard" | "readTls"> {
     /** With this token, scripts pass the load balancers without a login. @default - the page has none */
@@ -35,8 +35,11 @@ const readGroups = (c: HttpContext): string[] =>
                 .replace(/:[^:]*$/, ""),
         );
 
-const isMember = (c: HttpContext, groups: readonly string[]): boolean =>
-    groups.includes(EVERYBODY) || readGroups(c).some((group) => groups.includes(group));
+function isMember(received: readonly string[], declared: readonly string[], { arePaths }: PageGroups): boolean {
+    const isReceived = (group: string): boolean =>
+        received.includes(group) || (arePaths === true && received.includes(`/${group}`));
+    return declared.includes(EVERYBODY) || declared.some(isReceived);
+}
 
 function isFromBalancer(c: HttpContext): boolean {
     const { socket } = c.env.incoming;
@@ -52,10 +55,17 @@ function isForged({ req }: HttpContext): boolean {
     return !["GET", "HEAD"].includes(req.method) && origin !== undefined && origin.replace(/^https?:\/\//, "") !== host;
 }
 
-const describeRefusal = (name: string, right: string, groups: readonly string[]): string =>
-    groups.length === 0
-        ? `You are logged in as ${name}. The stack file names no group that may ${right}.`
-        : `You are logged in as ${name}. Only members of these groups may ${right}: ${groups.join(", ")}.`;
+function describeRefusal(name: string, received: readonly string[], right: string, groups: readonly string[]): string {
+    const rule =
+        groups.length === 0
+            ? `The stack file names no group that may ${right}.`
+            : `Only members of these groups may ${right}: ${groups.join(", ")}.`;
+    const own =
+        received.length === 0
+            ? "The issuer has sent no groups for you."
+            : `The issuer has sent these groups for you: ${received.join(", ")}.`;
+    return `You are logged in as ${name}. ${rule}\n${own}`;
+}
 
 /** @param refusal replaces the answer that would make a browser ask for the token */
 async function answerWithoutToken(c: HttpContext, next: Next, refusal: string): Promise<void> {
@@ -82,9 +92,11 @@ function createGuard(readAccess: () => PageAccess, options: PageOptions): Middle
                 ? next()
                 : refuse(401, "This needs a login, or the page's token.");
         const readers = [...new Set([...groups.readers, ...groups.owners])];
-        if (!isMember(c, readers)) refuse(403, describeRefusal(name, "read this page", readers));
-        c.set("person", { name, isOwner: isMember(c, groups.owners) });
-        return answerWithoutToken(c, next, describeRefusal(name, "do this", groups.owners));
+        const received = readGroups(c);
+        if (!isMember(received, readers, groups))
+            refuse(403, describeRefusal(name, received, "read this page", readers));
+        c.set("person", { name, isOwner: isMember(received, groups.owners, groups) });
+        return answerWithoutToken(c, next, describeRefusal(name, received, "do this", groups.owners));
     };
 }
 

@@ -35,12 +35,20 @@ export const pagePaths = (port: number, dir = "/etc/pulumi-mesos") => ({
     authorities: `${dir}/page-${port}-authorities.pem`,
 });
 
+export interface PageGroups {
+    readonly readers: readonly string[];
+    /** They may read too. */
+    readonly owners: readonly string[];
+    /** The issuer is a Keycloak, which sends the group `physicists` as `/physicists`. @default false */
+    readonly arePaths?: boolean;
+}
+
 export interface PageAccess {
     /** Tokens are refused over plain HTTP. */
     readonly requiresTls: boolean;
     readonly isBehindBalancers: boolean;
-    /** Owners may read too. @default - it needs no login */
-    readonly groups?: { readonly readers: readonly string[]; readonly owners: readonly string[] } | undefined;
+    /** @default - it needs no login */
+    readonly groups?: PageGroups | undefined;
     /** What begins with it needs no login either way. @default - none */
     readonly publicPath?: string | undefined;
 }

@@ -7,6 +7,9 @@ export interface ConnectionLimits {
     readonly connectionsPerClient: number;
 }
 
+/** All headers of a request. They have room for a login with 500 groups. */
+export const MAX_HEADER_BYTES = 32 * 1024;
+
 export interface HttpLimits extends ConnectionLimits {
     readonly bodyBytes: number;
     /** Of all answers together, the bytes that may wait for their clients. */

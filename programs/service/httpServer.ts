@@ -10,7 +10,7 @@ import { once } from "node:events";
 import { createServer, type RequestListener, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { TlsOptions } from "node:tls";
-import { DEFAULT_LIMITS, type HttpLimits, limitConnections } from "./connectionLimits";
+import { DEFAULT_LIMITS, type HttpLimits, limitConnections, MAX_HEADER_BYTES } from "./connectionLimits";
 import { offerTls } from "./optionalTls";
 import { createRoutes, type HttpEnv, refuse, type Routes, say } from "./routes";
 
@@ -103,7 +103,7 @@ export function createHttpServer(routes: Routes, options: HttpOptions = {}): Ser
     // HAProxy's health checks name no host.
     const listener = getRequestListener(app.fetch, { hostname: "localhost" });
     const server = createServer(
-        { connectionsCheckingInterval: Math.ceil(headersMs / 4) },
+        { connectionsCheckingInterval: Math.ceil(headersMs / 4), maxHeaderSize: MAX_HEADER_BYTES },
         answerInTurn(limitUnsent(limits.unsentBytes, (incoming, outgoing) => void listener(incoming, outgoing))),
     );
     Object.assign(server, { headersTimeout: headersMs, requestTimeout: 0, timeout: 2 * answerMs });

@@ -1,4 +1,5 @@
 /** `pages`: what its domain and its logins need. */
+import { findOldProxy, OLDEST_PROXY } from "../../programs/login/settings";
 import { formatPath } from "../fieldPath";
 import { listPlacedPages } from "../plan/placements";
 import { checkAuthorities } from "./certificates";
@@ -49,6 +50,13 @@ function checkLogin({ site }: CheckInput, report: Report): void {
         report.addError("PAGES_LOGIN", "pages.login", "nothing installs oauth2-proxy", {
             allowed: "`tarball` or `program`",
             fix: "add `tarball: {source: URL}` with a release of oauth2-proxy, and run pulumi-mesos pin (docs/logins.md)",
+        });
+    const old = findOldProxy(login.tarball?.source ?? "");
+    if (old !== undefined)
+        report.addError("PAGES_LOGIN", "pages.login.tarball.source", `oauth2-proxy ${old} is not safe to use`, {
+            value: login.tarball?.source,
+            allowed: `${OLDEST_PROXY} or newer; older versions write people's session cookies to their log`,
+            fix: "name a newer release, remove `sha256`, and run pulumi-mesos pin",
         });
     if (login.ca !== undefined) checkAuthorities("pages.login.ca", login.ca, report);
 }

@@ -71,7 +71,7 @@ function planAccessFiles({ pages }: SiteConfig, page: PlacedPage, host: string):
     const access: PageAccess = {
         requiresTls: pages?.tls?.mode === "required",
         isBehindBalancers: pages?.domain !== undefined,
-        groups: login && { readers: login.readers, owners },
+        groups: login && { readers: login.readers, owners, arePaths: /\/realms\/[^/]+\/?$/.test(login.issuer) },
         publicPath,
     };
     const paths = pagePaths(port);

@@ -32,16 +32,16 @@ const loginSchema = z
             .describe(
                 "Groups whose members may read all pages; `*` stands for everybody with an account. A campaign's `owners` and the `releaseManagers` can always read their own page.",
             ),
-        scope: nonEmptyText("Scopes to ask for. Some issuers list groups only with the scope `groups`.").default(
-            "openid email profile",
-        ),
+        scope: nonEmptyText(
+            "Scopes to ask for. Dex lists groups only with the scope `groups`; Keycloak refuses that scope.",
+        ).default("openid email profile"),
         nameClaim: nonEmptyText("Claim with the name that is recorded with each action.").default("email"),
         groupsClaim: nonEmptyText("Claim with a person's groups.").default("groups"),
         sessionSec: durationSec("Time after which the issuer is asked about a person again", 300, {
             remark: "Somebody who is removed from a group keeps its rights for at most this long.",
         }),
         tarball: releaseArchive(
-            "Release archive of oauth2-proxy 7.15 or newer, with `oauth2-proxy` in its top folder. Default: none; `program` is required then.",
+            "Release archive of oauth2-proxy 7.15.6 or newer, with `oauth2-proxy` in its top folder. Default: none; `program` is required then.",
         ),
         program: absolutePath(
             "Path of an oauth2-proxy that the hosts already have. Default: that of `tarball`.",

@@ -1,7 +1,8 @@
-// Programs for tests from conda-forge: the Pythons that hosts may have, CCTools 7, oauth2-proxy, and an SSH server that installs no service.
+// Programs for tests, most from conda-forge: the Pythons that hosts may have, CCTools 7, oauth2-proxy, and an SSH server that installs no service.
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { which } from "../../toolchain/debian.mjs";
+import { ensureGo, goEnvironment } from "../../toolchain/engine.mjs";
 import { withLock } from "../../toolchain/lock.mjs";
 import { cacheDir, digest, projectDir } from "../../toolchain/places.mjs";
 import { run, say, step } from "../../toolchain/steps.mjs";
@@ -39,10 +40,14 @@ export async function ensureSshd() {
     );
 }
 
-/** @returns {Promise<string>} the path of oauth2-proxy */
+/** conda-forge's is too old, so Go compiles it. @returns {Promise<string>} the path of oauth2-proxy */
 export async function ensureOauth2Proxy() {
-    const packages = ["oauth2-proxy=7.15.1"];
-    const bin = await ensureInstalled("oauth2-proxy", { texts: packages }, (dir) => createWithConda(dir, packages));
+    const [module, version] = ["github.com/oauth2-proxy/oauth2-proxy/v7", "v7.15.6"];
+    const bin = await ensureInstalled("oauth2-proxy", { texts: [version] }, async (dir) => {
+        const flags = `-s -w -X ${module}/pkg/version.VERSION=${version}`;
+        const env = { ...goEnvironment(), GOBIN: join(dir, "bin") };
+        await run(await ensureGo({ log: say }), ["install", "-ldflags", flags, `${module}@${version}`], { env });
+    });
     return join(bin, "oauth2-proxy");
 }
 

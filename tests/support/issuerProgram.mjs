@@ -24,7 +24,7 @@ const provider = new Provider(url, {
         claims: () => ({
             sub: name,
             email: `${name}@example.org`,
-            email_verified: true,
+            email_verified: name !== "unverified",
             groups: readSettings().groups[name] ?? [],
         }),
     }),

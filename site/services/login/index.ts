@@ -98,6 +98,8 @@ function renderRoutes(login: LoginConfig): string {
         injectRequestHeaders: [
             { name: FORWARDED.name, values: [{ claimSource: { claim: "email" } }] },
             { name: FORWARDED.groups, values: [{ claimSource: groups }] },
+            // Removes the session, which has all groups once more.
+            { name: "Cookie", values: [] },
         ],
     };
     // oauth2-proxy would take a dollar sign for the start of a variable.

@@ -79,6 +79,10 @@ test.each<[Tree, string]>([
     [{ "pages domain": "alice.example.org" }, "PAGES_DOMAIN workloads.analysis.domain"],
     [{ "pages domain": undefined }, "PAGES_LOGIN pages.login"],
     [{ "pages login tarball": undefined }, "PAGES_LOGIN pages.login"],
+    [
+        { "pages login tarball source": "https://downloads.test/oauth2-proxy-v7.15.4.linux-amd64.tar.gz" },
+        "PAGES_LOGIN pages.login.tarball.source",
+    ],
     [{ "pages login port": 4051 }, "PORT_CLASH pages.login.port"],
     [{ "loadBalancer hosts": ["nowhere"] }, "HOST_UNKNOWN loadBalancer.hosts[0]"],
 ])("%j is one error", (changes, expected) => {

@@ -81,7 +81,7 @@ export async function createHosts(): Promise<void> {
     await offerEnvironment();
 }
 
-/** conda-forge's oauth2-proxy, its CCTools without the programs that no site uses, and the lab's stand-in for DDS. */
+/** oauth2-proxy, conda-forge's CCTools without the programs that no site uses, and the lab's stand-in for DDS. */
 export async function offerDownloads(): Promise<Pick<Surroundings, "downloadsUrl" | "checksums">> {
     mkdirSync(DOWNLOADS, { recursive: true });
     const install = async (ensure: string): Promise<string> => {

@@ -1,10 +1,12 @@
 /** Who reaches a page, and under which name. The real HAProxy, oauth2-proxy and oidc-provider stand before it. */
-import { X509Certificate } from "node:crypto";
+import { spawnSync } from "node:child_process";
+import { randomBytes, X509Certificate } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import { type HttpContext, say } from "../../../../programs/service/routes";
 import { describeSender, isOwner } from "../../../../programs/service/token";
+import { bundlePath } from "../../../support/bundles";
 import { Issuer } from "../../../support/issuer";
 import { isListening, reservePort } from "../../../support/ports";
 import { releaseSite } from "../../../support/releaseSite";
@@ -132,9 +134,32 @@ const FORWARDED_GROUP = `Basic ${Buffer.from(`${LDAP_GROUP}:none`).toString("bas
             hal: [403, 403, 403, 403],
         });
         expect((await new Visitor("rita", ca).open(urlOf("builds", "/withdraw?a=b"))).text).toBe(
-            "You are logged in as rita@example.org. Only members of these groups may do this: managers.\n",
+            "You are logged in as rita@example.org. Only members of these groups may do this: managers.\n" +
+                "The issuer has sent these groups for you: members.\n",
         );
     }, 60_000);
+
+    test("500 groups fit into a login, and an unverified address gets a sentence", async () => {
+        const many = Array.from({ length: 499 }, () => randomBytes(12).toString("hex"));
+        issuer.setGroups({ busy: [...many, "members"], unverified: ["members"] });
+        const open = (name: string) => new Visitor(name, ca).open(campaignUrl());
+        expect((await open("busy")).status).toBe(200);
+        expect(await open("unverified")).toMatchObject({
+            status: 403,
+            text: expect.stringContaining("has not verified your email address") as string,
+        });
+    }, 60_000);
+
+    test("an old oauth2-proxy is not started", () => {
+        const program = join(bed.dir, "old-proxy");
+        writeFileSync(program, "#!/bin/sh\necho 'oauth2-proxy v7.15.1 (built with go1.25.8)'\n", { mode: 0o755 });
+        writeFileSync(join(bed.dir, "old.json"), JSON.stringify({ command: [program] }));
+        const args = [bundlePath("host/login"), join(bed.dir, "old.json")];
+        expect(spawnSync(process.execPath, args, { encoding: "utf8", timeout: 30_000 })).toMatchObject({
+            status: 1,
+            stderr: expect.stringContaining("oauth2-proxy 7.15.1 is not safe") as string,
+        });
+    });
 
     test("no way around the proxy gives a name or a right", async () => {
         const reader = await logIn("rita");
@@ -215,6 +240,15 @@ const FORWARDED_GROUP = `Basic ${Buffer.from(`${LDAP_GROUP}:none`).toString("bas
         const readHealth = () => send(`http://127.0.0.1:${port}/health`).catch(() => undefined);
         await until(async () => (await readHealth()) !== undefined);
         expect((await readHealth())?.text).toMatch(/^the certificate of the issuer .* is refused .*pages\.login\.ca/);
+    }, 60_000);
+
+    test("only Keycloak's groups may begin with a slash that the stack file leaves out", async () => {
+        issuer.setGroups({ kay: ["/members"], sub: ["/other/members"] });
+        const visitors = [await logIn("kay"), await logIn("sub")];
+        const read = () => Promise.all(visitors.map(async (visitor) => (await visitor.send(campaignUrl())).status));
+        expect(await read()).toEqual([403, 403]);
+        await bed.install(declare({ "pages login issuer": `${issuer.url}/realms/main` }));
+        expect(await read()).toEqual([200, 403]);
     }, 60_000);
 
     test("new groups and certificates hold without a restart", async () => {

@@ -40,7 +40,14 @@ export function send(url: string, options: Options = {}): Promise<Reply> {
     const { protocol, host, hostname, port, pathname, search } = new URL(url);
     const servername = hostname.endsWith(DOMAIN) ? hostname : undefined;
     const target = { host: servername === undefined ? hostname : "127.0.0.1", port, path: pathname + search };
-    const all = { ...target, servername, agent: false, ...options, headers: { host, ...options.headers } };
+    const all = {
+        ...target,
+        servername,
+        agent: false,
+        maxHeaderSize: 65_536,
+        ...options,
+        headers: { host, ...options.headers },
+    };
     return new Promise((resolve, reject) => {
         (protocol === "https:" ? requestHttps : requestHttp)(all as RequestOptions, (response) => {
             const { statusCode: status = 0, headers } = response;

@@ -55,7 +55,7 @@ test.each([
     ["two slashes", get("//"), 200],
     ["a whole URL", get("http://a/b"), 200],
     ["another protocol", "SSH-2.0\r\n\r\n", 400],
-    ["large headers", get("/", `X: ${"x".repeat(20_000)}`), 431],
+    ["large headers", get("/", `X: ${"x".repeat(40_000)}`), 431],
     ["a large body", post("Content-Length: 11"), 413],
     ["a large body in chunks", `${post("Transfer-Encoding: chunked")}b\r\n12345678901\r\n`, 413],
 ])("answers a request with %s, and goes on", async (_title, request, status) => {
