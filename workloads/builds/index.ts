@@ -93,10 +93,10 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
             },
         ],
         secrets: buildSecrets(site),
-        plainSecrets: [
-            ...(site.pages?.tls === undefined ? [{ what: "the build store's tokens", setting: "pages.tls" }] : []),
-            { what: "the key to the mirror's private sources", reason: "Git's own protocol has no TLS" },
-        ],
+        plainSecrets:
+            site.pages?.tls === undefined
+                ? [{ what: "the build store's tokens, and the key to its private sources", setting: "pages.tls" }]
+                : [],
         reservedUsers: reservedUsers(site),
         ...listLauncherNeeds(site, config),
     };

@@ -1,9 +1,10 @@
 /** What release builds, checks of pull requests and their store need on hosts. */
+import { authoritiesValue } from "../../../site/plan/certificates";
 import type { PlanContext } from "../../../site/plan/context";
 import { jsonFile, managedDirectory, managedFile } from "../../../site/plan/files";
 import { mesosClientTls } from "../../../site/plan/mesosTls";
 import { principalSecret } from "../../../site/plan/principals";
-import { secretMark } from "../../../site/plan/secrets";
+import { secretMark, valueMark } from "../../../site/plan/secrets";
 import type { HostSpec, SecretPlan } from "../../../site/plan/types";
 import { zookeeperUrl } from "../../../site/plan/zookeeper";
 import type { SiteConfig } from "../../../site/schema";
@@ -17,6 +18,7 @@ import { planJobs } from "./definitions";
 import { listDeliveries } from "./delivery";
 import { FRAMEWORK_NAME, launchesBuilds, launcherPaths, launchTokenSecret, principalOf, roleOf } from "./launcher";
 import {
+    authoritiesFile,
     builderLogin,
     chainKeySecret,
     etc,
@@ -104,6 +106,7 @@ export function withBuildFiles(context: PlanContext, pool: string, spec: HostSpe
         // Sources may be private.
         directories[mirror.dir] = directory(user, "0700");
         files[builderLogin.passwordFile] = secretFile(user, secretMark(passwordSecret));
+        if (site.pages?.tls !== undefined) files[authoritiesFile] = managedFile(valueMark(authoritiesValue));
     }
     if (listCheckPools(builds).includes(pool)) {
         directories[checkCopiesDir(builds)] = directory(checkUser, "0700");

@@ -15,7 +15,15 @@ import hostProgram from "../program.json";
 import type { BuildsConfig } from "../schema";
 import type { BuildsPlan } from "../types";
 import { launchesBuilds, launcherPaths } from "./launcher";
-import { builderLogin, keysDir, loginsFile, productionsFile, releaseTokenFile, zookeeperFile } from "./logins";
+import {
+    authoritiesFile,
+    builderLogin,
+    keysDir,
+    loginsFile,
+    productionsFile,
+    releaseTokenFile,
+    zookeeperFile,
+} from "./logins";
 import {
     checkBuildName,
     checkCopiesDir,
@@ -132,6 +140,7 @@ function buildText(
     { name, release, checkedSource }: Build,
     builder: BuilderConfig,
     address: string,
+    hasTls: boolean,
 ): BuildText {
     const { store, mirror, publicStores } = config;
     const { recipes, packages, defaults, tags, arguments: args, environment, timeoutSec, qa, size } = release;
@@ -157,6 +166,7 @@ function buildText(
         store: {
             rsync: `${address}:${store.port}`,
             url: `http://${address}:${store.statusPort}`,
+            authoritiesFile: hasTls ? authoritiesFile : undefined,
             ...(isCheck ? { user: CHECK_LOGIN.user, passwordFile: checkPasswordFile } : builderLogin),
         },
         mirror: {
@@ -196,7 +206,7 @@ export function planJobs(config: BuildsConfig, site: SiteConfig, address: string
             mark: typeof mark === "object" ? mark : undefined,
             startWithinSec: schedule?.startWithinSec ?? 7200,
             schedule: schedule && { cron: schedule.cron, timezone: schedule.timezone },
-            build: buildText(config, build, builder, address),
+            build: buildText(config, build, builder, address, site.pages?.tls !== undefined),
         };
         return { id: build.jobId, path: build.path, pool: builder.pool, job };
     });

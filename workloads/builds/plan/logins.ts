@@ -2,6 +2,8 @@
 export const etc = "/etc/mesos-builds";
 /** The rsync user that may publish. */
 export const builderLogin = { user: "builder", passwordFile: `${etc}/password` };
+/** With it, builders verify the store. */
+export const authoritiesFile = `${etc}/authorities.pem`;
 export const loginsFile = `${etc}/logins`;
 export const releaseTokenFile = `${etc}/release-token`;
 /** Has the address of the ledger in ZooKeeper, with the store's login. */

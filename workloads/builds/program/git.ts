@@ -142,16 +142,12 @@ function readPasswords(credentialFile: string | undefined): string[] {
     }
 }
 
-/**
- * Environment in which git replaces the beginnings of URLs.
- * @param copies URLs of the copies by original URL
- */
-export function redirectGit(copies: Readonly<Record<string, string>>): Record<string, string> {
-    const entries = Object.entries(copies);
-    const environment: Record<string, string> = { GIT_CONFIG_COUNT: String(entries.length) };
-    entries.forEach(([original, copy], index) => {
-        environment[`GIT_CONFIG_KEY_${index}`] = `url.${copy}.insteadOf`;
-        environment[`GIT_CONFIG_VALUE_${index}`] = original;
+/** Environment that gives git these settings, each a name and its value. */
+export function configureGit(settings: readonly (readonly [string, string])[]): Record<string, string> {
+    const environment: Record<string, string> = { GIT_CONFIG_COUNT: String(settings.length) };
+    settings.forEach(([name, value], index) => {
+        environment[`GIT_CONFIG_KEY_${index}`] = name;
+        environment[`GIT_CONFIG_VALUE_${index}`] = value;
     });
     return environment;
 }

@@ -3,6 +3,8 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 
 export const SIGNATURE_HEADER = "x-signature";
+/** The signature of this text is the key to private sources. It does not reveal the password, which also allows uploads. */
+export const MIRROR_KEY = "git over HTTP";
 
 export const sign = (password: string, text: string): string =>
     createHmac("sha256", password.trim()).update(text).digest("hex");

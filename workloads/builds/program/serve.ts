@@ -13,9 +13,10 @@ import { hideOutput, mayRead, refuseReader, writeRsyncConfig } from "./access";
 import { builderRoutes } from "./builderRequests";
 import { releaseRoutes } from "./chain/requests";
 import { putText } from "./delivery/files";
+import { gitRoutes } from "./gitRoutes";
 import { answerStorePath } from "./httpStore";
 import { launcherRoutes } from "./launcher/requests";
-import { servedDir } from "./mirror";
+import { gitHome, servedDir } from "./mirror";
 import { abridgeStatus } from "./outcomes";
 import packScript from "./pack.sh";
 import { formatRunPage, formatStoreMetrics, formatStorePage } from "./report";
@@ -70,6 +71,7 @@ const storeRoutes = (store: Store): Routes =>
         health: () => "keeps",
     })
         .route("/", builderRoutes(store))
+        .route("/git", gitRoutes(store.config))
         .route("/releases", releaseRoutes(store))
         .route("/launcher", launcherRoutes(store))
         .get("/store/*", (c) => (isReader(c, store) ? answerStorePath(c, store.pathTo("store")) : refuseReader(c)))
@@ -79,6 +81,8 @@ export const startPageServer = (port: number, store: Store): Promise<Server> =>
     startPage({ port }, storeRoutes(store), {
         // By default, the store has 256 MiB, which it shares with rsync and git.
         limits: { unsentBytes: 16 * 1024 * 1024 },
+        // A request names each ref that the builder wants.
+        uploadPath: "/git/*",
         tokenFile: () => store.tokenFile,
         headers: { "WWW-Authenticate": 'Basic realm="releases"' },
     });
@@ -90,7 +94,7 @@ export function gitDaemonArguments(config: StoreConfig): string[] {
 
 /** Git takes the hook only from its user's own settings. The others halve the memory for a clone. @returns its HOME */
 function prepareGitHome({ dir }: StoreConfig): string {
-    const [home, hook] = [join(dir, "mirror", ".daemon"), join(dir, "mirror", ".pack.sh")];
+    const [home, hook] = [gitHome({ dir }), join(dir, "mirror", ".pack.sh")];
     const settings = [
         `[uploadpack] packObjectsHook = ${JSON.stringify(`sh ${quoteForShell(hook)}`)}`,
         "[core] deltaBaseCacheLimit = 8m",

@@ -132,6 +132,8 @@ export const buildSchema = z.strictObject({
         url: z.string(),
         user: z.string(),
         passwordFile: plainPathSchema,
+        /** Those that have signed the page's certificate. @default - it has none */
+        authoritiesFile: plainPathSchema.optional(),
     }),
     mirror: z.strictObject({
         /** `git://host:port`. */

@@ -200,10 +200,10 @@ export class BuildSources {
 
     private fetchFromStore(name: string): Promise<CommandResult> {
         const { build, signal, log } = this.options;
-        const { mirror, store, patienceSec } = build;
+        const { store, patienceSec } = build;
         return retryCommand(
-            () => fetchFromMirror(mirror, name, store.passwordFile, signal),
-            () => isUnavailable(mirror.url),
+            () => fetchFromMirror(build, name, signal),
+            () => isUnavailable(store.url),
             { patienceSec, signal, log },
         );
     }

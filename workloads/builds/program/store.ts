@@ -221,7 +221,6 @@ export class Store {
         if (this.isBusy) return;
         this.isBusy = true;
         try {
-            this.mirror.links.refresh();
             // An earlier process may have been interrupted.
             if (this.ledger.hold === undefined)
                 for (const name of readdirSync(this.pathTo("publishing"))) await this.publishAccepted(name);

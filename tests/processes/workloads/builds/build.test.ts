@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { runCommand } from "../../../../programs/service/command";
 import { findFailure } from "../../../../workloads/builds/program/aliBuild";
 import { createRunName } from "../../../../workloads/builds/program/build";
-import { redirectGit, updateCopy } from "../../../../workloads/builds/program/git";
+import { configureGit, updateCopy } from "../../../../workloads/builds/program/git";
 
 test.each([
     ["E:bad:0: \u001b[31mBUILD FAILED:\u001b[0m bad@1.2\nmore", { message: "bad 1.2 has failed", package: "bad" }],
@@ -55,7 +55,7 @@ describe("with git", () => {
             env: {
                 ...process.env,
                 GIT_ALLOW_PROTOCOL: "file",
-                ...redirectGit({ [from]: `file://${dir}/copies/up` }),
+                ...configureGit([[`url.file://${dir}/copies/up.insteadOf`, from]]),
             },
             stdio: "ignore",
         });

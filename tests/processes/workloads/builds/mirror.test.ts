@@ -3,13 +3,16 @@ import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, connect, createServer as createRelay, type Server as TcpServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { makeAuthority, makeCertificate } from "../../../../clients/x509/issue";
+import { pagePaths } from "../../../../programs/pages/settings";
 import { runCommand } from "../../../../programs/service/command";
 import { isPrivate } from "../../../../workloads/builds/program/access";
+import { MIRROR_KEY, sign } from "../../../../workloads/builds/program/logins";
 import { fetchFromMirror, isPublicSource } from "../../../../workloads/builds/program/mirror";
-import { gitDaemonArguments } from "../../../../workloads/builds/program/serve";
+import { gitDaemonArguments, startPageServer } from "../../../../workloads/builds/program/serve";
 import { storeSchema } from "../../../../workloads/builds/program/settings";
 import { Store } from "../../../../workloads/builds/program/store";
 import { isListening, reservePort } from "../../../support/ports";
@@ -28,8 +31,22 @@ const upstream = createServer(({ url = "", headers }, response) => {
 let store: Store;
 let daemon: ChildProcess;
 let url: string;
+let page: Server;
+let pageUrl: string;
+/** All that has travelled between a builder and the page. */
+let capture = "";
+const relay = createRelay((near) => {
+    const far = connect((page.address() as AddressInfo).port, "127.0.0.1");
+    for (const [from, to] of [
+        [near, far],
+        [far, near],
+    ] as const)
+        from.on("data", (data) => (capture += data.toString("latin1")))
+            .on("error", () => to.destroy())
+            .pipe(to);
+});
 
-async function listen(server: Server): Promise<number> {
+async function listen(server: TcpServer): Promise<number> {
     await once(server.listen(0, "127.0.0.1"), "listening");
     return (server.address() as AddressInfo).port;
 }
@@ -41,12 +58,31 @@ function write(name: string, text: string): string {
 
 const isServed = async (name: string): Promise<boolean> =>
     (await runCommand("git", ["ls-remote", `${url}/${name}`])).code === 0;
-const fetchWith = (password: string) =>
-    fetchFromMirror({ url, dir: join(dir, "copies") }, "closed", write("password", password));
+function fetchWith(password: string, name = "closed", authorities = "site.pem") {
+    const login = { url: pageUrl, passwordFile: write("password", password), authoritiesFile: join(dir, authorities) };
+    return fetchFromMirror({ mirror: { url, dir: join(dir, "copies") }, store: login }, name);
+}
+
+async function startPage(): Promise<void> {
+    const subject = { organisation: "test", name: "store", names: ["127.0.0.1"], days: 1 };
+    const authority = await makeAuthority({ ...subject, name: "site" }, Date.now());
+    const { key, certificate } = await makeCertificate(subject, authority, Date.now());
+    write("other.pem", (await makeAuthority({ ...subject, name: "other" }, Date.now())).certificate);
+    const port = await reservePort();
+    const paths = pagePaths(port, dir);
+    writeFileSync(paths.access, JSON.stringify({ requiresTls: true, isBehindBalancers: false }));
+    writeFileSync(paths.key, `${key}${certificate}`);
+    for (const file of [paths.authorities, join(dir, "site.pem")]) writeFileSync(file, authority.certificate);
+    process.env["MESOS_PAGES_FILE"] = join(dir, "pages.json");
+    page = await startPageServer(port, store);
+    pageUrl = `http://127.0.0.1:${await listen(relay)}`;
+}
 
 beforeAll(async () => {
     const commit = "git -c user.name=t -c user.email=t@localhost commit -q --allow-empty -m first";
-    execFileSync("sh", ["-c", `git init -q upstream && cd upstream && ${commit} && git update-server-info`], {
+    // Git compresses a request for so many commits.
+    const history = `for n in $(seq 40); do ${commit} && git tag v$n; done`;
+    execFileSync("sh", ["-c", `git init -q upstream && cd upstream && ${history} && git update-server-info`], {
         cwd: dir,
     });
     const origin = `127.0.0.1:${await listen(upstream)}`;
@@ -68,11 +104,13 @@ beforeAll(async () => {
     daemon = spawn("git", ["daemon", "--listen=127.0.0.1", ...gitDaemonArguments(config)], { stdio: "ignore" });
     url = `git://127.0.0.1:${port}`;
     await until(() => isListening(port));
+    await startPage();
 });
 
 afterAll(() => {
     daemon.kill();
-    upstream.close();
+    for (const server of [upstream, relay, page]) server.close();
+    delete process.env["MESOS_PAGES_FILE"];
     rmSync(dir, { recursive: true });
 });
 
@@ -82,11 +120,18 @@ test("a source that needs credentials is served to builders only", async () => {
     for (const folder of ["mirror", "served"]) expect(statSync(join(dir, folder)).mode & 0o077).toBe(0);
 });
 
-test("a new password applies without a restart, and errors do not show a key", async () => {
+test("neither the key nor the source can be read on the wire, and a server of another authority gets neither", async () => {
+    expect(capture).not.toBe("");
+    for (const text of [sign("first", MIRROR_KEY), "refs/tags/v40"]) expect(capture).not.toContain(text);
+    expect(execFileSync("git", ["tag"], { cwd: join(dir, "copies", "closed"), encoding: "utf8" })).toContain("v40");
+    expect((await fetchWith("first", "closed", "other.pem")).text).toMatch(/certificate/);
+});
+
+test("a new password applies without a restart, and the old one still gets public sources", async () => {
     write("logins", "builder:second\n");
-    await store.processRuns();
-    expect((await fetchWith("first")).text).toContain("not exported: /closed");
-    expect((await fetchWith("second")).code).toBe(0);
+    expect((await fetchWith("first")).text).toContain("403");
+    expect([(await fetchWith("first", "open")).code, (await fetchWith("second")).code]).toEqual([0, 0]);
+    expect((await fetchWith("second", "..%2Fmirror%2Fclosed")).text).toContain("not found");
 });
 
 test("it makes the store private", () => expect(isPrivate(store.config)).toBe(true));

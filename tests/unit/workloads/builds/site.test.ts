@@ -83,7 +83,10 @@ test("only builders and the store's host get programs, folders and a password, w
         Object.entries(spec?.files ?? {})
             .filter(([path]) => path.startsWith("/etc/mesos-builds/"))
             .map(([path, { mode, owner, secrets: names }]) => [path, mode, owner, ...names]);
-    expect(secrets(build01)).toEqual([["/etc/mesos-builds/password", "0600", "mesos-build", "builds-password"]]);
+    expect(secrets(build01)).toEqual([
+        ["/etc/mesos-builds/password", "0600", "mesos-build", "builds-password"],
+        ["/etc/mesos-builds/authorities.pem", "0644", "root"],
+    ]);
     expect(secrets(store1)).toEqual([
         ["/etc/mesos-builds/logins", "0600", "mesos-store", "builds-password"],
         ["/etc/mesos-builds/release-token", "0600", "mesos-store", "builds-release-token"],
