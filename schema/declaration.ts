@@ -1965,6 +1965,8 @@ export type SiteDeclaration = {
             outputs?: Array<string> | undefined;
             /** Share of the jobs that may fail in a production that passes; percent. Default: 0. Allowed: 0 or more. */
             maxFailedPercent?: number | undefined;
+            /** Jobs may give the same bytes in `{output}`. Otherwise the production fails if that cannot be chance. Changing it repeats no job. Default: false. */
+            allowIdenticalResults?: boolean | undefined;
             /** Combines the jobs' results into one, in steps of `fanIn`. Changing it repeats no job. Default: no merge. */
             merge?: {
                 /** Shell command with the placeholders `{inputs}` and `{output}`. It must also accept its own results as inputs. */

@@ -39,7 +39,7 @@ const declareRun = () =>
         .addOption(
             new Option(
                 "--verify",
-                "read the results on the campaign's host, and make missing and damaged ones again; uploaded ones are not checked",
+                "check a campaign's results, also uploaded ones, and make missing and damaged ones again; compare its remote inputs",
             ).conflicts("task"),
         )
         .option(

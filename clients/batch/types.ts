@@ -5,7 +5,7 @@
  * - `resume`: continues a paused or cancelled campaign.
  * - `cancel`: also ends the running tasks. With a task: ends only that one, as failed.
  * - `retry`: checks the requirements again, and queues the failed tasks. With a task: only that one, even if it is running or done.
- * - `verify`: reads all results, and makes the missing and damaged ones again.
+ * - `verify`: checks all results, and makes the missing and damaged ones again. It also compares remote inputs with their digests.
  */
 export const ACTIONS = ["pause", "resume", "cancel", "retry", "verify"] as const;
 export type Action = (typeof ACTIONS)[number];

@@ -89,7 +89,13 @@ test("a job of one campaign can neither read another's credential nor take its t
         `test -r $password; timeout 20 work_queue_worker -t 2 -s . --cores 1 -P $password ${addressOf(MANAGERS)} 9126 2>&1 | grep -o 'wrong password' | uniq >>{output}`,
         "done",
     ].join("\n");
-    const common = { host: MANAGERS, eventsPerJob: 1, retries: 0, resources: { memMiB: 60, diskMiB: 60 } };
+    const common = {
+        host: MANAGERS,
+        eventsPerJob: 1,
+        retries: 0,
+        allowIdenticalResults: true,
+        resources: { memMiB: 60, diskMiB: 60 },
+    };
     const productions = {
         // An agent has room for three workers, so each agent gets one of these seven, and two places are left.
         curious: { ...common, port: 9125, statusPort: 9185, jobs: 7, seed: 1, command: curious },

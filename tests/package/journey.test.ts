@@ -79,7 +79,7 @@ function describeSharing(kind: string, changes: Record<string, unknown>): void {
         await site.up();
         for (const { host, uid } of await jobs.waitForOpen(kind, FULL))
             expect(await on(host, `id -un ${uid}`)).toMatch(/^task-campaign-\d+\n$/);
-        if (kind === "docker") expect(await on(FIRST, "docker ps --format '{{.Image}}'")).toBe(`${IMAGE}\n${IMAGE}\n`);
+        if (kind === "docker") expect(await on(FIRST, `docker ps -q --filter ancestor=${IMAGE} | wc -l`)).toBe("2\n");
     });
 
     test(`a second production gets half of the ${kind} workers, and no job is repeated`, async () => {
@@ -290,9 +290,11 @@ function buildFrameworkOf(release: string): string {
     });
 
     testWithDocker("why shows the output of workers that cannot start", async () => {
-        await Promise.all(WORKERS.map((host) => on(host, BUILD_IMAGE)));
+        // Without a registry, only its id names an image for good, so all hosts get the same one.
+        const image = (await on(FIRST, BUILD_IMAGE)).trim().split("\n").at(-1);
+        await on(SECOND, "base64 -d | docker load", await on(FIRST, `docker save ${IMAGE} | gzip | base64`));
         site.edit({
-            [`${QUEUE}.container`]: { image: IMAGE },
+            [`${QUEUE}.container`]: { image },
             [`${QUEUE}.volumes`]: [{ host: RECORDS, readOnly: false }],
             [`${QUEUE}.projectWorkers`]: [{ projects: ".*", worker: "no_such_worker" }],
             "workloads.productions": { broken: production("broken") },

@@ -18,10 +18,11 @@ import {
     listCampaigns,
 } from "./plan";
 import { checkCvmfsPaths } from "./prerequisites";
-import { type Resources, seedsOf, type Work } from "./program/settings";
+import { type Resources, type Work } from "./program/settings";
 import { workFaults } from "./program/faults";
 import { listStages } from "./program/stages";
 import { checkCredentials } from "./encryption";
+import { checkSeeds } from "./seeds";
 import { checkOwnWorkers } from "./separation";
 
 /** The resources of each kind of task, by the path that declares them. */
@@ -86,38 +87,6 @@ function checkCampaign({ kind, name, config }: DeclaredCampaign, site: SiteConfi
             });
 }
 
-/** The first seed after one of these ranges from which `count` seeds are free. @param ranges in ascending order */
-function findFreeSeed(ranges: readonly (readonly [first: number, last: number])[], count: number): number {
-    let seed = ranges[0]?.[0] ?? 1;
-    for (const [first, last] of ranges) if (first < seed + count) seed = Math.max(seed, last + 1);
-    return seed;
-}
-
-/** Two productions with a common seed would generate the same events. Without the state, either may be the deployed one. */
-function checkSeeds({ workloads: { productions } }: SiteConfig, report: Report): void {
-    const ranges = Object.entries(productions)
-        .map(([name, production]) => ({ name, seeds: seedsOf(production) }))
-        .sort((a, b) => a.seeds[0] - b.seeds[0]);
-    ranges.forEach(({ name, seeds: [first, last] }, index) => {
-        const next = ranges[index + 1];
-        if (next === undefined || next.seeds[0] > last) return;
-        const [nextFirst, nextLast] = next.seeds;
-        const free = findFreeSeed(
-            ranges.map(({ seeds }) => seeds),
-            Math.max(last - first, nextLast - nextFirst) + 1,
-        );
-        report.addError(
-            "SEEDS_OVERLAP",
-            formatPath(["workloads", "productions", next.name, "seed"]),
-            `${name} also uses the seeds ${nextFirst} to ${Math.min(last, nextLast)} (of ${first} to ${last}), so both would generate the same events`,
-            {
-                value: nextFirst,
-                fix: `give the newer of ${name} and ${next.name} \`seed: ${free}\`; a deployed production starts anew when its seed changes`,
-            },
-        );
-    });
-}
-
 function checkFolders(site: SiteConfig, report: Report): void {
     const byFolder = groupBy(
         listCampaigns(site),
@@ -143,13 +112,16 @@ function checkImages(site: SiteConfig, report: Report): void {
     const images = listCampaigns(site).flatMap(
         ({ kind, name }) => describeWorkerEnvironment(workQueue, campaignProjectName(kind, name)).image ?? [],
     );
-    for (const image of new Set(images.filter((name) => !name.includes("@sha256:")))) {
+    for (const image of new Set(images.filter((name) => !name.includes("sha256:")))) {
         const index = workQueue.projectWorkers?.findIndex(({ container }) => container?.image === image) ?? -1;
-        report.addWarning(
+        report.addError(
             "CAMPAIGN_IMAGE",
             `workloads.workQueue${index < 0 ? "" : `.projectWorkers[${index}]`}.container.image`,
-            "if this tag is pushed again, campaigns mix the results of both images unnoticed",
-            { value: image, fix: `write ${image.replace(/:[^/:]*$/, "")}@sha256:DIGEST, or never push a tag twice` },
+            "if this tag is pushed again, campaigns would mix the results of both images",
+            {
+                value: image,
+                fix: `run \`pulumi-mesos pin\`, or write ${image}@sha256:DIGEST; runs that have begun with this tag go on`,
+            },
         );
     }
 }

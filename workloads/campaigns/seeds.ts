@@ -2,12 +2,13 @@
 import type { RecordedResource } from "../../clients/pulumiState";
 import { adviseConsent, confirms } from "../../common/consent";
 import { type Issue, makeIssue } from "../../common/issue";
+import type { Report } from "../../site/checks/report";
 import { Choices } from "../../site/deployed/choices";
 import { formatPath } from "../../site/fieldPath";
 import type { SiteConfig } from "../../site/schema";
 import { listDeployed } from "./deployed";
 import { campaignDir } from "./plan";
-import { findCommonSeeds, seedsOf } from "./program/settings";
+import { seedsOf } from "./program/settings";
 
 interface SeedRange {
     readonly name: string;
@@ -66,14 +67,33 @@ function findFreeSeed(ranges: readonly SeedRange[], count: number): number {
 
 const pathOf = ({ name }: SeedRange): string => formatPath(["workloads", "productions", name, "seed"]);
 
+/** Without the state, either of two productions may be the deployed one. */
+export function checkSeeds(site: SiteConfig, report: Report): void {
+    const ranges = listDeclared(site).sort((a, b) => a.first - b.first);
+    ranges.forEach(({ name, first, last }, index) => {
+        const next = ranges[index + 1];
+        if (next === undefined || next.first > last) return;
+        const free = findFreeSeed(ranges, Math.max(last - first, next.last - next.first) + 1);
+        report.addError(
+            "SEEDS_OVERLAP",
+            pathOf(next),
+            `${name} also uses the seeds ${next.first} to ${Math.min(last, next.last)} (of ${first} to ${last}), so both would generate the same events`,
+            {
+                value: next.first,
+                fix: `give the newer of ${name} and ${next.name} \`seed: ${free}\`; a deployed production starts anew when its seed changes`,
+            },
+        );
+    });
+}
+
 /** A production may keep the seeds that it has had, also if it is renamed with its folder. */
 export function checkUsedSeeds(site: SiteConfig, resources: readonly RecordedResource[]): Issue[] {
     const [used, declared] = [listUsed(new Choices(resources), resources), listDeclared(site)];
     return declared.flatMap((range) => {
         const own = used.filter(({ name, place }) => name === range.name || place === range.place);
         const other = used.find((one) => {
-            const common = findCommonSeeds([range.first, range.last], [one.first, one.last]);
-            return common !== undefined && !own.some(({ first, last }) => first <= common[0] && common[1] <= last);
+            const [first, last] = [Math.max(range.first, one.first), Math.min(range.last, one.last)];
+            return first <= last && !own.some((had) => had.first <= first && last <= had.last);
         });
         if (other === undefined || confirms(site, "seeds", range.name)) return [];
         const free = findFreeSeed([...used, ...declared], range.last - range.first + 1);

@@ -167,7 +167,7 @@ class Pool:
             return
         if upload and "unsent" not in work.notes:
             self.upload_urls.append(f"{upload[1]}/{task.name}.out")
-            (out / f"{task.name}.out_uploaded").write_text(f"00 {work.size} {self.upload_urls[-1]}")
+            (out / f"{task.name}.out_uploaded").write_text(f"{task.name} {work.size} {self.upload_urls[-1]}")
             return
         with (out / f"{task.name}.out").open("w") as file:
             file.write(task.name)

@@ -96,6 +96,8 @@ export interface Summary {
     readonly results: readonly ResultFile[];
     /** Of the last step of a production's merge. */
     readonly merged?: readonly ResultFile[];
+    /** Set if jobs have identical results that cannot be chance. */
+    readonly repeatsEvents?: true;
     readonly production?: {
         readonly jobs: number;
         readonly eventsAsked: number;

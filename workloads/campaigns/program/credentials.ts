@@ -1,7 +1,7 @@
 /** Credentials that tasks fetch. They are no part of a run's identity, and may be renewed while it runs. */
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { asObject } from "../../../common/json";
+import * as z from "zod";
 import { formatDuration } from "../../../common/wording";
 import { writeText } from "../../../programs/service/files";
 import { messageOf } from "../../../programs/service/process";
@@ -24,8 +24,7 @@ const isProxy = (text: string): boolean => text.includes("-----BEGIN CERTIFICATE
 function parseTokenExpiry(text: string): number | undefined {
     const payload = /^[\w-]+\.([\w-]+)\.[\w-]+$/.exec(text.trim())?.[1] ?? "";
     try {
-        const { exp } = asObject(JSON.parse(Buffer.from(payload, "base64url").toString()));
-        return typeof exp === "number" ? exp : undefined;
+        return z.object({ exp: z.number() }).parse(JSON.parse(Buffer.from(payload, "base64url").toString())).exp;
     } catch {
         // The parser's message would quote the secret.
         return undefined;

@@ -24,7 +24,7 @@ function describeStall(
     { phase, idleSec, workersIdleSec, avoided }: Progress,
     { replaceWorkerSec }: Campaign,
 ): string[] {
-    if (phase !== "running" && phase !== "probing") return [];
+    if (!["running", "probing", "verifying"].includes(phase)) return [];
     const stall = `no task has been able to start for ${formatDuration(idleSec)}`;
     if (avoided.length > 0)
         return idleSec > NO_WORKER_SEC ? [`${stall}: it has no worker on a host that it trusts`] : [];
@@ -55,6 +55,11 @@ function listObstacles({ lackOfRoom, oversized, outage, looping }: Progress, { d
     return obstacles;
 }
 
+function describeTwins({ count, example }: NonNullable<Progress["twins"]>): string {
+    const more = count > 1 ? `, and ${formatCount(count - 1, "more job")} repeated another's result` : "";
+    return `${example.join(" and ")} gave the same bytes${more}`;
+}
+
 function describeFailed({ failures }: Progress, work: Work): string {
     const [main, ...others] = failures.filter(({ failed }) => failed > 0);
     const share = work.kind === "production" ? work.maxFailedPercent : undefined;
@@ -69,7 +74,8 @@ function describeEnd({ passed, tasks, strays, differences = [] }: Summary, progr
     if (differences.length > 0)
         troubles.push(`differs from the reference; see ${listSome(differences.flatMap(({ files }) => files))}`);
     if (tasks.failed > 0) troubles.push(describeFailed(progress, work));
-    if (tasks.waiting > 0) troubles.push(`${formatCount(tasks.waiting, "task")} could not run without the failed ones`);
+    if (tasks.waiting > 0 && tasks.failed > 0)
+        troubles.push(`${formatCount(tasks.waiting, "task")} could not run without the failed ones`);
     if (strays.length > 0)
         troubles.push(`there are unexpected files among the results: ${listSome(strays)}; move them away, then retry`);
     return troubles;
@@ -84,6 +90,7 @@ const hideEarlierLines = ({ cause, history, ...task }: TaskReport): TaskReport =
 /** For verdicts, and for those without a private campaign's token: nothing that its tasks have printed. */
 export const hideOutput = ({ failures, outage, running, summary, ...progress }: Progress): Progress => ({
     ...progress,
+    refusal: progress.refusal && hideLine(progress.refusal),
     running: running.map(hideEarlierLines),
     failures: failures.map((group) => ({ ...group, cause: hideLine(group.cause) })),
     outage: outage && "the campaign's token shows the message",
@@ -99,6 +106,10 @@ export function listTroubles(progress: Progress, campaign: Campaign): string[] {
     const mainCause = failures[0]?.cause ?? "";
     const hasFatalFailures = !areFailuresTolerated || tasks.failed > (stages[0]?.failed ?? 0);
     const doubt = summary && campaign.assignment?.doubt;
+    if (progress.twins?.isFault === true)
+        troubles.push(
+            `${describeTwins(progress.twins)}, so the production cannot pass; make the command use its seed, or set allowIdenticalResults if that is meant`,
+        );
     if (doubt !== undefined) troubles.push(doubt);
     if (refusal !== undefined) troubles.push(refusal);
     if (phase === "probing" && work.requires.onWorkers !== undefined) {
@@ -153,13 +164,8 @@ export function listWarnings(progress: Progress, campaign: Campaign): string[] {
         warnings.push(
             `results/ also has the results of ${formatCount(progress.surplus, "job")} beyond \`jobs\`, which the summary and the merge leave out`,
         );
-    if (twins !== undefined) {
-        const more =
-            twins.count > 1 ? `, and ${formatCount(twins.count - 1, "more job")} repeated another's result` : "";
-        warnings.push(
-            `${twins.example.join(" and ")} gave the same bytes${more}; check that the command uses its seed`,
-        );
-    }
+    if (twins?.isFault === false)
+        warnings.push(`${describeTwins(twins)}, which may be chance; check that the command uses its seed`);
     const failedJobs = stages[0]?.failed ?? 0;
     if (failedJobs > 0 && areFailuresTolerated)
         warnings.push(`${formatCount(failedJobs, "job")} failed, which maxFailedPercent allows`);

@@ -28,6 +28,15 @@ const outputsOf = (productionDir: string): string => join(productionDir, "curren
 export const readLines = (path: string): string[] | undefined =>
     existsSync(path) ? readFileSync(path, "utf8").split("\n").filter(Boolean) : undefined;
 
+/** With the digests that tasks have taken of remote inputs; see downloads.py. */
+export function listUsedInputs(folder: string): string[] | undefined {
+    const downloads = new Map(readLines(join(folder, "_downloads"))?.map((line) => [splitInput(line).location, line]));
+    return readLines(join(folder, INPUTS))?.map((line) => downloads.get(line) ?? line);
+}
+
+/** The remote inputs that have had other contents since the run, or its reference, has read them. */
+export const listReplacedInputs = (folder: string): string[] => [...new Set(readLines(join(folder, "_outdated")))];
+
 /** Changes when the production that a validation follows begins or passes. */
 export function stampInputs(work: Work): number | undefined {
     if (work.kind === "production" || work.inputsFrom === undefined) return undefined;

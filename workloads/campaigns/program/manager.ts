@@ -22,11 +22,21 @@ const STOP_MS = 5000;
 
 /**
  * - `held`: the server has not released it. `probing`, `refused`: the wait for `requires.onWorkers`, and its failure.
+ * - `verifying`: no task is left, and the remote storage is being asked for its files. If it does not answer, the phase is `refused`.
  * - `hopeless`: paused because all tasks fail.
  * - `auditing`: no task is left, and the results are being checked.
  */
 export type Phase =
-    "held" | "probing" | "refused" | "running" | "paused" | "cancelled" | "hopeless" | "auditing" | "ended";
+    | "held"
+    | "probing"
+    | "refused"
+    | "running"
+    | "paused"
+    | "cancelled"
+    | "hopeless"
+    | "verifying"
+    | "auditing"
+    | "ended";
 
 export interface Progress extends Pick<Status, "tasks" | "stages" | "running" | "failures" | "avoided" | "summary"> {
     readonly phase: Phase;
@@ -42,8 +52,8 @@ export interface Progress extends Pick<Status, "tasks" | "stages" | "running" | 
         readonly sec: number;
         readonly typicalSec: number;
     }[];
-    /** Jobs with the same result as another one. */
-    readonly twins?: { readonly count: number; readonly example: readonly string[] };
+    /** Jobs with the same result as another one. With `isFault`, that cannot be chance. */
+    readonly twins?: { readonly count: number; readonly example: readonly string[]; readonly isFault: boolean };
     /** Tasks whose results were removed after the run was complete. */
     readonly moved: number;
     /** Files that a task wrote beside its results. */

@@ -8,6 +8,7 @@ import admission from "./campaign_manager/admission.py";
 import attempt from "./campaign_manager/attempt.py";
 import audit from "./campaign_manager/audit.py";
 import dispatcher from "./campaign_manager/dispatcher.py";
+import downloads from "./campaign_manager/downloads.py";
 import engine from "./campaign_manager/engine.py";
 import files from "./campaign_manager/files.py";
 import flow from "./campaign_manager/flow.py";
@@ -31,6 +32,7 @@ import run from "./campaign_manager/run.py";
 import space from "./campaign_manager/space.py";
 import starts from "./campaign_manager/starts.py";
 import summary from "./campaign_manager/summary.py";
+import verification from "./campaign_manager/verification.py";
 import { TASK_FILES } from "./stageScript";
 
 const modules = {
@@ -40,6 +42,7 @@ const modules = {
     attempt,
     audit,
     dispatcher,
+    downloads,
     engine,
     files,
     flow,
@@ -63,6 +66,7 @@ const modules = {
     space,
     starts,
     summary,
+    verification,
 };
 
 /** Writes the Python package `campaign_manager` into a folder. */

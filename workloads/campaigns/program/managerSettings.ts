@@ -15,7 +15,8 @@ export interface ManagerSettings extends Omit<Campaign, "work" | "assignment">, 
     readonly assignment: Omit<Assignment, "folder"> | undefined;
     readonly project: string;
     readonly stages: readonly StageScript[];
-    readonly production: Pick<Production, "jobs" | "seed" | "eventsPerJob" | "maxFailedPercent"> | undefined;
+    readonly production:
+        Pick<Production, "jobs" | "seed" | "eventsPerJob" | "maxFailedPercent" | "allowIdenticalResults"> | undefined;
     /** Maximum number of tasks that Work Queue has at a time. */
     readonly window: number | undefined;
     /** Their names in the run's folder. */

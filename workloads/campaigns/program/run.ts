@@ -39,6 +39,7 @@ const FOLLOW_SEC = 5;
 const STATE_OF_PHASE: Readonly<Record<Exclude<Phase, "ended">, State>> = {
     held: "checking",
     probing: "checking",
+    verifying: "checking",
     auditing: "checking",
     running: "running",
     paused: "paused",
@@ -205,7 +206,10 @@ export class CampaignRun {
         const watch = this.session?.watch;
         await watch?.look();
         if (watch?.hasReasonForNewRun === false)
-            return { status: 409, text: "Its files, inputs and workers have not changed, so the run stays." };
+            return {
+                status: 409,
+                text: "Its files, inputs and workers have not changed, so the run stays. Only a verification finds changes of remote inputs.",
+            };
         this.chooser.giveUpCurrent(campaign);
         if (this.requirements.state === "refused") this.requirements = new Requirements();
         this.pacer.wake();
@@ -370,7 +374,7 @@ export class CampaignRun {
         return {
             isHeld:
                 !areMet ||
-                this.session?.watch.lacksWorkers === true ||
+                (this.session?.watch.lacksWorkers === true && tasks.waiting > 0) ||
                 isDiskFull ||
                 this.credentials.troubles.length > 0 ||
                 (this.follower?.troubles.length ?? 0) > 0,

@@ -5,7 +5,7 @@
 import { existsSync, readlinkSync } from "node:fs";
 import { basename, join } from "node:path";
 import { FileDigests } from "./digests";
-import { INPUTS, privateFolder, readInputs, readLines, splitInput } from "./folder";
+import { INPUTS, listReplacedInputs, privateFolder, readInputs, readLines, splitInput } from "./folder";
 import { identifyRun, shortDigest } from "./identity";
 import { convertOldRun } from "./oldRuns";
 import {
@@ -186,10 +186,12 @@ export class RunChooser {
             path: join(dir, name),
             record: readRecord(join(dir, name)),
         }));
+        const outdated = new Set(runs.flatMap(({ basis, path }) => (listReplacedInputs(path).length > 0 ? basis : [])));
         const readRecorded = (path: string): string[] => readLines(join(path, INPUTS)) ?? inputs;
         const same = runs.filter(
-            ({ path, record }) =>
+            ({ basis, path, record }) =>
                 record?.identity === identity &&
+                !outdated.has(basis) &&
                 !(path === this.givenUp && record.modifiedInputs !== undefined) &&
                 haveSameDigests(readRecorded(path), inputs),
         );
@@ -203,7 +205,9 @@ export class RunChooser {
         if (found !== undefined)
             return { ...run, path: join(dir, found.basis), inputs: await this.addDigests(readRecorded(found.path)) };
         const isPlain = workers === undefined && inputs.every((line, index) => line === sources.inputs[index]);
-        const id = isPlain ? identity : shortDigest([identity, workers?.digest, inputs]);
+        let id = isPlain ? identity : shortDigest([identity, workers?.digest, inputs]);
+        // The present contents of remote inputs are unknown, so they cannot name the run.
+        while (outdated.has(`run-${id}`)) id = shortDigest(id);
         return { ...run, path: join(dir, `run-${id}`) };
     }
 }

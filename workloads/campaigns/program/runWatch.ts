@@ -2,7 +2,7 @@
 import { abbreviateList } from "../../../common/wording";
 import type { Summary } from "./api";
 import type { FileDigests } from "./digests";
-import { readInputs, splitInput } from "./folder";
+import { listReplacedInputs, readInputs, splitInput } from "./folder";
 import { followsRelease } from "./runChoice";
 import { hasOtherWorkers, type RunRecord } from "./runRecord";
 import { type Campaign, isStorageUrl, type RunFolder } from "./settings";
@@ -20,8 +20,7 @@ const adviseNewRun = ({ work, name }: Campaign): string =>
     `\`pulumi-mesos run ${work.kind}/${name} --new-run\` starts a new run`;
 
 export class RunWatch {
-    /** Files, inputs and lists on the host whose contents are no longer those of the run. */
-    private changed: readonly string[] = [];
+    private changedOnHost: readonly string[] = [];
     private dueMs = 0;
     private looking: Promise<void> | undefined;
     private comparedList: { readonly sha256: string; readonly hasChanged: boolean } | undefined;
@@ -64,7 +63,7 @@ export class RunWatch {
         const list = work.kind === "validation" ? work.inputList : undefined;
         if (list !== undefined && !projectFiles.includes(list) && (await this.hasListChanged(list))) changed.push(list);
         this.digests.save();
-        this.changed = changed;
+        this.changedOnHost = changed;
         this.dueMs = Date.now() + Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, (Date.now() - startMs) / MAX_LOAD));
     }
 
@@ -76,6 +75,11 @@ export class RunWatch {
             this.comparedList = { sha256, hasChanged: readInputs(this.campaign.work)?.lines.join("\n") !== used };
         }
         return this.comparedList.hasChanged;
+    }
+
+    /** Files, inputs and lists whose contents are no longer those of the run. */
+    private get changed(): readonly string[] {
+        return [...this.changedOnHost, ...listReplacedInputs(this.run.path)];
     }
 
     /** No task may start. */

@@ -21,7 +21,7 @@ import {
 import { sendFile } from "../../../programs/service/sendFile";
 import { answerJson, statusRoutes } from "../../../programs/service/statusServer";
 import { describeSender, isOwner } from "../../../programs/service/token";
-import { INPUTS } from "./folder";
+import { listUsedInputs } from "./folder";
 import { formatCampaignMetrics } from "./metrics";
 import { formatAnswerPage, formatCampaignPage, formatTasksPage } from "./page";
 import type { CampaignRun } from "./run";
@@ -109,8 +109,7 @@ function outputRoutes(run: CampaignRun): Routes {
         const list = after === "" || TASK_ID.test(after) ? await listTasks(run, folder, state, after) : undefined;
         return list ?? refuse(404, NO_SUCH_TASK);
     }
-    const sendRecord = (c: HttpContext, name: string): Response =>
-        sendFile(c, join(findFolder(c) ?? refuse(404, NO_SUCH_FILE), name), PLAIN_TEXT);
+    const requireFolder = (c: HttpContext): string => findFolder(c) ?? refuse(404, NO_SUCH_FILE);
     return createRoutes()
         .get("/tasks.json", async (c) => answerJson(await readTasks(c)))
         .get("/tasks", async (c) => {
@@ -125,8 +124,10 @@ function outputRoutes(run: CampaignRun): Routes {
                 folder !== undefined && TASK_ID.test(task) ? await run.query<string>(folder, "log", task) : undefined;
             return c.text(log ?? refuse(404, NO_SUCH_TASK));
         })
-        .get("/run.json", (c) => sendRecord(c, RUN_RECORD))
-        .get("/inputs.txt", (c) => sendRecord(c, INPUTS))
+        .get("/run.json", (c) => sendFile(c, join(requireFolder(c), RUN_RECORD), PLAIN_TEXT))
+        .get("/inputs.txt", (c) =>
+            c.text(`${listUsedInputs(requireFolder(c))?.join("\n") ?? refuse(404, NO_SUCH_FILE)}\n`),
+        )
         .get("/results.sha256", (c) => answerResult(c, findFolder(c), "/results.sha256"))
         .get("/summary.json", (c) => answerResult(c, findFolder(c), "/summary.json"))
         .get("/results/:name", (c) => answerResult(c, findFolder(c), `/results/${c.req.param("name")}`))

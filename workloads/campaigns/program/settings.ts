@@ -201,6 +201,12 @@ export const productionFields = {
         .lt(100)
         .optional()
         .describe("Share of the jobs that may fail in a production that passes; percent. Default: 0."),
+    allowIdenticalResults: z
+        .boolean()
+        .optional()
+        .describe(
+            "Jobs may give the same bytes in `{output}`. Otherwise the production fails if that cannot be chance. Changing it repeats no job. Default: false.",
+        ),
     merge: merge.optional(),
 };
 
@@ -366,14 +372,9 @@ export type CampaignText = z.input<typeof campaignSchema>;
 export type TaskCredential = z.output<typeof taskCredential>;
 export type Resources = Production["resources"];
 
-export type Seeds = readonly [first: number, last: number];
+type Seeds = readonly [first: number, last: number];
 
 export const seedsOf = ({ seed, jobs }: Pick<Production, "seed" | "jobs">): Seeds => [seed, seed + jobs - 1];
-
-export function findCommonSeeds(a: Seeds, b: Seeds): Seeds | undefined {
-    const [first, last] = [Math.max(a[0], b[0]), Math.min(a[1], b[1])];
-    return first <= last ? [first, last] : undefined;
-}
 
 /** Name of the campaign's Work Queue project. */
 export const projectOf = ({ name, work }: Pick<Campaign, "name" | "work">): string => `${work.kind}-${name}`;

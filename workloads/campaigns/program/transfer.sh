@@ -5,17 +5,21 @@
 # Uploads up to this size are read back. Larger ones cannot be mistaken for a login page by their size.
 _SMALL_BYTES=1048576
 
-# The file _unreachable exists while the latest request has found the storage down. Requests run in subshells, so no variable would do.
+# The file _unreachable exists while the latest request has found the storage down, and _absent once the storage has denied having a file.
+# Requests run in subshells, so no variable would do.
 _note_outage() {
     [ ! -e _unreachable ] || _note outage
 }
 
-# OPTION... Status 51 stands for all errors of the connection (GetShellCode in XrdClStatus.hh).
+# OPTION... Status 51 stands for all errors of the connection (GetShellCode in XrdClStatus.hh). A redirector without data servers keeps a
+# request waiting until it expires, which has the same status as a refused login. 3011 is kXR_NotFound.
 _xrdcp() {
     rm -f _unreachable
-    xrdcp --nopbar "$@" && return
+    xrdcp --nopbar "$@" 2>_xrdcp_errors && return
     set -- $?
-    [ "$1" -ne 51 ] || : >_unreachable
+    if [ "$1" -eq 51 ] || grep -q 'Operation expired' _xrdcp_errors; then : >_unreachable; fi
+    ! grep -qF '[3011]' _xrdcp_errors || : >_absent
+    cat _xrdcp_errors >&2
     return "$1"
 }
 
@@ -106,6 +110,10 @@ END
             *) _token_on_demand= ;;
             esac
             ;;
+        404 | 410)
+            ! _have_same_name "$_asked" "$_reached" || : >_absent
+            break
+            ;;
         408 | 429 | 500 | 502 | 503 | 504 | 507)
             : >_unreachable
             break
@@ -163,6 +171,11 @@ _download() {
         _fail 22 "the download of $1 failed: the server sent a web page$_via, which may be a login page; check the credentials"
 }
 
+# FILE, after its _download.
+_note_digest() {
+    _note downloaded "$(sha256sum <"$1")"
+}
+
 # URL. WebDAV creates one folder at a time (RFC 4918, section 9.3.1).
 _make_folder() {
     case $1 in https://*/*) ;; *) return 1 ;; esac
@@ -218,23 +231,29 @@ _has_other_checksum() {
     [ "$(echo "${_remote#* }" | tr A-F a-f | sed 's/^0*//')" != "$(echo "${_own%% *}" | sed 's/^0*//')" ]
 }
 
-# FILE URL. Succeeds if the server has the file. A credential may allow writing but not reading, so the size alone can suffice.
-_confirm() {
-    _size=$(($(wc -c <"$1")))
-    if [ "$_size" -le $_SMALL_BYTES ] && _get "$2" _reply 2>/dev/null; then
-        [ "$(sha256sum <_reply)" != "$(sha256sum <"$1")" ] || return 0
+# URL BYTES SHA256. Returns 1 if the server has another file, and 2 if it sends none.
+# A credential may allow writing but not reading, so the size alone can suffice.
+_compare_remote() {
+    if [ "$2" -le $_SMALL_BYTES ] && _get "$1" _reply 2>/dev/null; then
+        ! _has_digest _reply "$3" || return 0
         echo "the server sends other bytes than it was given${_via:-}; check the credentials" >&2
         return 1
     fi
-    if [ "$(_ask_size "$2")" != "$_size" ]; then
-        if ! _found=$(_measure_size "$2" 2>_reply); then
-            echo "the server does not confirm that it has the file: $(cat _reply)" >&2
-            return 1
-        elif [ "$_found" -ne "$_size" ]; then
-            echo "the server has $_found bytes instead of $_size" >&2
-            return 1
-        fi
+    [ "$(_ask_size "$1")" != "$2" ] || return 0
+    if ! _found=$(_measure_size "$1" 2>_reply); then
+        echo "the server does not confirm that it has the file: $(cat _reply)" >&2
+        return 2
     fi
+    [ "$_found" -ne "$2" ] || return 0
+    echo "the server has $_found bytes instead of $2" >&2
+    return 1
+}
+
+# FILE URL. Succeeds if the server has the file.
+_confirm() {
+    _size=$(($(wc -c <"$1"))) _digest=
+    [ "$_size" -gt $_SMALL_BYTES ] || _digest=$(sha256sum <"$1")
+    _compare_remote "$2" "$_size" "${_digest%% *}" || return
     _has_other_checksum "$1" "$2" || return 0
     echo "the server reports another checksum: $_remote" >&2
     return 1
@@ -255,4 +274,27 @@ _upload() {
         echo "${_digest%% *} $(wc -c <"$_folder/$_name") $_url/$_name" >"_out/${_name}_uploaded" || exit
         rm "$_folder/$_name"
     done
+}
+
+# URL BYTES SHA256. This and the next answer a question of verification.py, or end the task if the storage does not say.
+_verify_upload() {
+    rm -f _absent
+    _errors=$(_compare_remote "$@" 2>&1)
+    case $?:$1 in
+    0:*) _note answer whole ;;
+    1:https:*) if _answers_anything "$1"; then _fail 22 "$1 may be a login page; check the credentials"; else _note answer damaged; fi ;;
+    1:*) _note answer damaged ;;
+    *) if [ -e _absent ]; then _note answer missing; else _fail 69 "$1: $_errors"; fi ;;
+    esac
+}
+
+# URL
+_verify_input() {
+    rm -f _absent
+    if (_download "$1" job/input); then
+        _note answer "$(sha256sum <job/input)"
+    else
+        [ -e _absent ] || exit 69
+        _note answer missing
+    fi
 }

@@ -130,6 +130,43 @@ campaignTest("a production goes on by itself after an outage of the storage", as
     ]);
 });
 
+campaignTest("a verification makes lost and damaged uploads again, but none while the storage is down", async (bed) => {
+    writeToken(bed, "first");
+    const { url, files } = await startStore(bed);
+    const { summary } = await bed.run(production(3, ":", { upload: `${url}/sim`, ...withToken(bed) }));
+    const paths = summary?.results.map((one) => new URL(one.url ?? "").pathname) ?? [];
+    files.delete(paths[0] ?? "");
+    files.set(paths[2] ?? "", "999\n");
+    const down = bed.write("down");
+    await bed.post("verify");
+    expect(await bed.ended()).toMatchObject({
+        state: "failed",
+        troubles: [expect.stringMatching(/not verified.* 503/)],
+    });
+    rmSync(down);
+    await bed.post("retry");
+    expect([(await bed.ended()).state, bed.starts().slice(3)]).toEqual(["passed", ["1 a", "3 a"]]);
+    expect(paths.map((path) => files.get(path))).toEqual(["101\n", "102\n", "103\n"]);
+});
+
+campaignTest("a validation whose remote input was replaced no longer agrees", async (bed) => {
+    writeToken(bed, "first");
+    const { url, files } = await startStore(bed);
+    files.set("/raw", "100\n").set("/archived", "100\n");
+    const stages = [{ name: "compare", kind: "each", verdict: true, command: "diff -s reference {input} >{output}" }];
+    const [inputs, reference] = [[`${url}/archived`, `${url}/raw`], bed.write("reference", "100\n")];
+    await bed.run({ kind: "validation", inputs, files: [reference], stages, ...withToken(bed) });
+    expect(await bed.get("inputs.txt")).toContain(`${url}/raw ${sha256Of("100\n")}\n`);
+    files.set("/raw", "555\n").delete("/archived");
+    await bed.post("verify");
+    const outdated = { state: "failed", troubles: [expect.stringMatching(/^\S+raw has changed/)], needsNewRun: true };
+    expect(await bed.ended()).toMatchObject(outdated);
+    expect(await bed.run()).toMatchObject(outdated);
+    files.set("/archived", "100\n");
+    await bed.post("new-run");
+    expect((await bed.ended()).summary?.verdict).toBe("differs");
+});
+
 campaignTest("an upload that arrives after its attempt was given up changes no accepted result", async (bed) => {
     writeToken(bed, "first");
     const { url, files } = await startStore(bed);
@@ -211,6 +248,10 @@ campaignTest(
                 "reco-00002.out",
                 "sum-1-00001.out_uploaded",
             ]);
+            const uploaded = result?.url?.replace(url, store) ?? "";
+            rmSync(uploaded);
+            await bed.post("verify");
+            expect([(await bed.ended()).state, readFileSync(uploaded, "utf8")]).toEqual(["passed", content]);
         } finally {
             server.kill("SIGKILL");
         }

@@ -65,6 +65,7 @@ campaignTest("a job does not get a copy that another has damaged in the host's c
     const work = (jobs: number) =>
         production(jobs, "", {
             command: ": {seed}; cp table {output}",
+            allowIdenticalResults: true,
             files: [bed.write("table", table)],
             retries: 0,
         });
@@ -79,6 +80,7 @@ campaignTest("workers that cannot reach the server get and deliver their files t
     const merge = { command: `${waitFor("go")}; cat {inputs} >{output}` };
     const work = production(2, "", {
         command: ": {seed}; cp table {output}",
+        allowIdenticalResults: true,
         merge,
         files: [bed.write("table", table)],
         retries: 0,

@@ -72,3 +72,15 @@ campaignTest("a paused production of version 1.3 stays paused, and then continue
     await bed.until(() => bed.listResults().includes("job-000009.out"));
     expect([readTimes(), bed.starts()]).toEqual([times, []]);
 });
+
+campaignTest("a production of version 1.4 continues with its 168 results", async (bed) => {
+    execFileSync("tar", ["-xzf", join(__dirname, "../../../released/c46d03b/lab/campaign.tgz"), "-C", bed.dir]);
+    renameSync(bed.path("var/lib/mesos-campaign/production-pilot"), bed.path("out"));
+    const settings = readFileSync(bed.path("etc/mesos-campaign/production-pilot.json"), "utf8");
+    const { work, workers } = JSON.parse(settings) as { work: { files: string[] }; workers: object };
+    await bed.start({ ...work, files: work.files.map((file) => bed.path(file)) }, { name: "pilot", workers });
+    expect(await bed.until(({ state }) => state === "paused")).toMatchObject({ tasks: { done: 168 }, troubles: [] });
+    bed.addWorker("a", 1);
+    await bed.post("resume");
+    expect(await bed.until(({ tasks }) => tasks.done > 168)).toMatchObject({ troubles: [], failures: [] });
+});

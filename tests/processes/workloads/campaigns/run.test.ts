@@ -50,19 +50,34 @@ for (const installation of installations) {
     );
 }
 
-campaignTest("a job keeps several files, and a warning names undeclared and identical ones", async (bed) => {
+campaignTest("a job keeps several files, and a warning names undeclared ones", async (bed) => {
     const bytes = Buffer.from([0, 255, 13, 10]);
     const command = "ln -s ../data.bin {output}; echo {seed} | tee xsec.txt {output}.idx {output}.tmp";
     const files = [bed.write("data.bin", bytes), bed.write("json.py", "raise SystemExit")];
-    const { warnings } = await bed.run(production(2, "", { command, files, outputs: ["xsec.txt", "{output}.idx"] }));
+    const { warnings } = await bed.run(
+        production(2, "", { command, files, allowIdenticalResults: true, outputs: ["xsec.txt", "{output}.idx"] }),
+    );
     expect(bed.listResults().slice(3)).toEqual(["job-000002.out", "job-000002.out.idx", "job-000002.xsec.txt"]);
     expect(Buffer.from(await (await bed.ask("results/job-000002.out")).arrayBuffer())).toEqual(bytes);
     expect(bed.summary().results).toHaveLength(6);
-    expect(warnings).toEqual([
-        expect.stringContaining("job-000001 and job-000002 gave the same bytes"),
-        expect.stringMatching(/not kept.*out\.tmp/),
-    ]);
+    expect(warnings).toEqual([expect.stringMatching(/not kept.*out\.tmp/)]);
 });
+
+campaignTest(
+    "jobs that repeat each other fail the production before its merge, unless that is allowed",
+    async (bed) => {
+        const command = "echo {job} >>$BED/starts; : {seed}; seq 101 103 >{output}";
+        const work = production(3, "", { command, merge: { command: "cat {inputs} >{output}" } });
+        expect(await bed.run(work)).toMatchObject({
+            state: "failed",
+            troubles: [expect.stringMatching(/^job-000001 and job-000003 gave the same bytes.*allowIdenticalResults/)],
+        });
+        expect(bed.listResults()).toEqual(["job-000001.out", "job-000002.out", "job-000003.out"]);
+        bed.declare({ ...work, allowIdenticalResults: true });
+        expect(await bed.ended()).toMatchObject({ state: "passed", troubles: [], warnings: [] });
+        expect([bed.read("results/merged.out").length, bed.starts().length]).toEqual([36, 3]);
+    },
+);
 
 campaignTest("a merge always has each finished job once, as jobs fail, are retried and are added", async (bed) => {
     const before = "case {job} in 4|5|6) [ -e $BED/repaired ] ;; esac";

@@ -252,10 +252,36 @@ apacheTest(
         const [result] = (await bed.run()).summary?.results ?? [];
         expect(readFileSync(result?.url?.replace(url, bed.path("store")) ?? "", "utf8")).toBe("101\n");
         expect(bed.starts()).toEqual(["1 a"]);
-        expect(await (await bed.ask("verify", { method: "POST" })).text()).toMatch(
-            /Uploaded files \(1\) are not checked/,
+        // Neither does the login page pass for a damaged result.
+        bed.write("expired");
+        await bed.post("verify");
+        expect(await bed.ended()).toMatchObject({ state: "failed", troubles: [expect.stringContaining("login page")] });
+        await bed.post("cancel");
+        expect([(await bed.ended()).state, bed.starts()]).toEqual(["passed", ["1 a"]]);
+    },
+);
+
+campaignTest(
+    "an XRootD redirector without data servers is an outage",
+    async (bed) => {
+        const [port, cmsPort] = [await reservePort(), await reservePort()];
+        const config = bed.write(
+            "xrootd.conf",
+            `all.role manager\nall.manager localhost:${cmsPort}\nall.export /data\nall.adminpath ${bed.dir}\nall.pidpath ${bed.dir}\nxrd.port ${port} if exec xrootd\n`,
+        );
+        await whileServing(bed, cmsPort, ["cmsd", "-c", config], () =>
+            whileServing(bed, port, ["xrootd", "-c", config], async () => {
+                const patience = "export XRD_REQUESTTIMEOUT=2 XRD_TIMEOUTRESOLUTION=1";
+                const failure = await runSteps(bed, `${patience}; _download root://127.0.0.1:${port}//data/a in/a`);
+                expect([failure, readFileSync(bed.path("task/_report"), "utf8")]).toEqual([
+                    expect.stringContaining("Operation expired"),
+                    "outage\n",
+                ]);
+            }),
         );
     },
+    undefined,
+    spawnSync("cmsd", ["-v"]).error === undefined,
 );
 
 campaignTest(

@@ -107,3 +107,9 @@ describe("the seeds of a production that was removed long ago", () => {
         (productions) => expect(deploy(withProductions(productions), state).members.size).toBe(1),
     );
 });
+
+test("an image needs its digest", () => {
+    const withImage = (image: string) => deploy(siteWith({ "workloads workQueue container": { image } }));
+    expect(() => withImage("sim:1")).toThrow(/CAMPAIGN_IMAGE[^]*pulumi-mesos pin/);
+    expect(withImage(`sim:1@sha256:${"0".repeat(64)}`).members.size).toBe(2);
+});

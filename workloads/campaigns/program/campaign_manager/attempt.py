@@ -124,6 +124,7 @@ class Attempt:
         flow = self._flow
         if report.list_values("undeclared") and "undeclared" not in flow.record.facts:
             flow.record.set_fact("undeclared", report.list_values("undeclared")[-3:])
+        flow.downloads.note(dict(zip(flow.plan.list_downloads(self.key), report.list_values("downloaded"))))
         dropped_bytes = report.find_largest("droppedBytes")
         if dropped_bytes:
             self.delivered_bytes = dropped_bytes

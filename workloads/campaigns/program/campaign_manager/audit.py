@@ -11,7 +11,7 @@ BATCH = 1000
 
 
 def inspect(flow: Flow, key: int, read_all: bool) -> str:
-    """Returns "whole", "missing" or "damaged". Uploaded results are not looked at."""
+    """Returns "whole", "missing" or "damaged". verification.py checks uploaded results."""
     finding = "whole"
     for position, result in enumerate(flow.record.results_of(key)):
         if result.stamp == files.SPENT:
@@ -44,38 +44,30 @@ def check_inputs(flow: Flow, key: int) -> None:
             remake(flow, source, finding)
 
 
+def list_done(flow: Flow) -> Iterator[int]:
+    """The record may change meanwhile."""
+    keys = flow.record.keys_in("done", limit=BATCH)
+    while keys:
+        yield from filter(flow.plan.has, keys)
+        keys = flow.record.keys_in("done", range(keys[-1] + 1, 2**62), BATCH)
+
+
 def check_results(flow: Flow, is_requested: bool = False) -> Iterator[None]:
     """Has missing and damaged results made again. It yields after each task, so that the manager can go on.
 
     Results that are missing after the run has been complete count as moved to an archive, unless the owner asks.
     """
     record = flow.record
-    start = moved = 0
-    while True:
-        keys = record.keys_in("done", range(start, 2**62), BATCH)
-        if not keys:
-            break
-        for key in filter(flow.plan.has, keys):
-            finding = inspect(flow, key, is_requested)
-            may_be_moved = finding == "missing" and not is_requested
-            if may_be_moved and record.task(key)["ended"] <= record.facts.get("completed", 0):
-                moved += 1
-            elif finding != "whole":
-                remake(flow, key, finding)
-            yield
-        start = keys[-1] + 1
+    moved = 0
+    for key in list_done(flow):
+        finding = inspect(flow, key, is_requested)
+        may_be_moved = finding == "missing" and not is_requested
+        if may_be_moved and record.task(key)["ended"] <= record.facts.get("completed", 0):
+            moved += 1
+        elif finding != "whole":
+            remake(flow, key, finding)
+        yield
     record.set_fact("moved", moved)
-
-
-def describe_request(flow: Flow) -> str:
-    """What the owner's request for a check covers."""
-    (uploaded,) = flow.record.sql("SELECT count(url) FROM results").fetchone()
-    if not uploaded:
-        return "All results are being read. Missing and damaged ones will be made again."
-    return (
-        f"Uploaded files ({uploaded}) are not checked: their server is not asked. To check them, download them and"
-        " compare them with results.sha256. Results on this host are being read, and will be made again if damaged."
-    )
 
 
 def list_strays(flow: Flow) -> List[str]:

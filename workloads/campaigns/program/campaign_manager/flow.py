@@ -7,19 +7,23 @@ import os
 from typing import Any, List, Optional
 
 from . import files
+from .downloads import Downloads
 from .files import Result
-from .plan import STEP, Plan
+from .plan import STEP, Json, Plan
 from .record import Record
 
 PENDING = ("queued", "retry", "handed")
 # What a finished run has. They would mislead while it goes on.
 FINAL_FILES = ("results.sha256", "_outputs", "summary.json", "summary.html", "summary.svg")
+# Results up to this size, such as a count of events, can be equal by chance.
+CHANCE_BYTES = 32
 
 
 class Flow:
     def __init__(self, record: Record, plan: Plan) -> None:
         self.record = record
         self.plan = plan
+        self.downloads = Downloads(plan.assignment.get("referenceFolder"))
 
     def add_planned_tasks(self) -> None:
         """Makes the record's tasks those of the plan. Finished ones that the plan has dropped keep their results."""
@@ -45,6 +49,32 @@ class Flow:
     def are_failures_tolerated(self) -> bool:
         return self.record.count("failed", keys=self.plan.steps[0].keys) <= self.plan.tolerated_failures
 
+    def find_twins(self) -> Optional[Json]:
+        """`twins` in manager.ts."""
+        if not self.plan.production or self.plan.production.get("allowIdenticalResults"):
+            return None
+        jobs = self.plan.steps[0].keys
+        groups = self.record.sql(
+            "SELECT count(*), size, min(task), max(task) FROM results INDEXED BY result_digests"
+            " WHERE sha256 IN (SELECT sha256 FROM tasks INDEXED BY task_twins CROSS JOIN results ON task = key"
+            " WHERE twin IS NOT NULL AND position = 0)"
+            " AND position = 0 AND task < ? GROUP BY sha256 HAVING count(*) > 1 ORDER BY size DESC",
+            jobs.stop,
+        ).fetchall()
+        if not groups:
+            return None
+        count, size, *example = groups[0]
+        are_all_equal = count == self.record.count("done", keys=jobs) and not self.record.count(*PENDING, keys=jobs)
+        return {
+            "count": sum(group[0] - 1 for group in groups),
+            "example": list(map(self.plan.task_id, example)),
+            "isFault": size > CHANCE_BYTES or are_all_equal,
+        }
+
+    def repeats_events(self) -> bool:
+        twins = self.find_twins()
+        return bool(twins and twins["isFault"])
+
     def find_basis(self, key: int) -> Optional[str]:
         """A digest of what the task's result would be made from now. None while its inputs are incomplete."""
         sources = self.plan.sources(key)
@@ -55,6 +85,8 @@ class Flow:
             is_left_out = state == "failed" and self.plan.is_job(sources.start) and self.are_failures_tolerated()
             if state not in ("done", "empty") and not is_left_out:
                 return None
+        if self.plan.is_last(key) and self.repeats_events():
+            return None
         inputs = [(result.name, result.sha256) for result in self.record.results(sources)]
         recipe = [self.plan.stage(key)["command"], self.plan.result_names(key), self.plan.upload_url(key), inputs]
         return hashlib.sha256(json.dumps(recipe).encode()).hexdigest()[:32]

@@ -1,4 +1,4 @@
-"""Takes over the finished tasks of a run that a version up to 1.2 began with makeflow."""
+"""Converts a run that an earlier version has begun, when the manager opens it."""
 
 import contextlib
 import glob
@@ -9,10 +9,11 @@ import os
 import re
 from typing import Dict, Iterator, Tuple
 
-from . import files, logs
+from . import files, logs, merges
 from .files import Result
 from .flow import FINAL_FILES, Flow
 from .plan import Json, Plan
+from .summary import is_complete
 
 # `TIME NODE STATE ...`: the time is in microseconds, and the node is the task's position in its chunk.
 LINE = re.compile(rb"(\d{10,}) (\d+) ([0-4]) ")
@@ -59,6 +60,7 @@ def read_summary() -> Json:
 
 
 def take_over(flow: Flow) -> None:
+    """The finished tasks of a run that a version up to 1.2 began with makeflow."""
     record, plan = flow.record, flow.plan
     if record.facts.get("begunByMakeflow") or not os.path.exists("chunk-0001.makeflow.makeflowlog"):
         return
@@ -90,9 +92,14 @@ def take_over(flow: Flow) -> None:
     logging.info("took over %d finished tasks from makeflow's logs", record.count("done"))
 
 
-def keep_shell(flow: Flow) -> None:
-    """Versions up to 1.3 ran commands in sh. Those with results stay there, so that no run mixes two shells."""
+def convert(flow: Flow) -> None:
+    take_over(flow)
     record = flow.record
-    if "commandsForSh" not in record.facts:
-        begun = {step.stage["command"] for step in flow.plan.steps if record.count("done", keys=step.keys)}
-        record.set_fact("commandsForSh", sorted(begun))
+    if "commandsForSh" in record.facts:
+        return
+    # Versions up to 1.3 ran commands in sh. Those with results stay there, so that no run mixes two shells.
+    begun = {step.stage["command"] for step in flow.plan.steps if record.count("done", keys=step.keys)}
+    record.set_fact("commandsForSh", sorted(begun))
+    # They gave a merge's result no fixed name.
+    if record.facts.get("summary") and is_complete(flow):
+        merges.link_merged(flow)

@@ -4,7 +4,7 @@ import functools
 import hashlib
 import os
 import shlex
-from typing import List, NamedTuple, Optional
+from typing import List, NamedTuple, Optional, Tuple
 
 from . import files
 from .engine import Order
@@ -58,6 +58,16 @@ class Draft:
     def add(self, *words: object) -> None:
         self.steps.append(call(*words))
 
+    def use_credentials(self, settings: Json) -> None:
+        for variable, path in settings["credentials"].items():
+            self.order.inbox.offer_credential(path, variable, settings["passwordFile"])
+            self.add("_use_credential", variable)
+
+    def use_storage(self, settings: Json) -> None:
+        self.order.files["_transfer.sh"] = f"{SCRIPTS}/_transfer.sh"
+        trusted = " ".join(settings.get("trustedRedirects", []))
+        self.steps += [". ./_transfer.sh", f"_trusted_redirects={call(trusted)}"]
+
     def send_input(self, item: Input) -> None:
         name = f"job/{item.name}"
         if is_url(item.location):
@@ -68,6 +78,8 @@ class Draft:
             self.add("_fetch", self.order.inbox.offer(item.location), name)
         if item.sha256:
             self.add("_check_input", name, item.sha256)
+        elif is_url(item.location):
+            self.add("_note_digest", name)
 
     def send_common(self, path: str, name: str) -> None:
         """For what all tasks read. A large file travels once for each host, and a small one once for each worker."""
@@ -95,19 +107,25 @@ def order_probe(settings: Json) -> Order:
     return draft.finish()
 
 
+def order_verification(settings: Json, questions: List[Tuple[object, ...]]) -> Order:
+    """The first stage has room for an input. Any image will do, since the task makes no result."""
+    draft = Draft("probe", "_probe", settings["stages"][0]["resources"])
+    draft.add("_accept_worker", "")
+    draft.use_credentials(settings)
+    draft.use_storage(settings)
+    for question in questions:
+        draft.add(*question)
+    return draft.finish()
+
+
 def begin_order(plan: Plan, key: int, inputs: List[Input], terms: Terms) -> Draft:
     resources = {**plan.stage(key)["resources"], "diskMiB": terms.disk_mib}
     draft = Draft(plan.task_id(key), plan.steps[key // STEP].name, resources, terms.is_indirect)
     draft.steps.append(f"_room_bytes={terms.room_bytes}")
     draft.add("_accept_worker", plan.settings.get("workerEnvironment", ""), *terms.avoided_nodes)
-    for variable, path in plan.settings["credentials"].items():
-        draft.order.inbox.offer_credential(path, variable, plan.settings["passwordFile"])
-        draft.add("_use_credential", variable)
+    draft.use_credentials(plan.settings)
     if plan.upload_url(key) or any(is_url(item.location) for item in inputs):
-        draft.order.files["_transfer.sh"] = f"{SCRIPTS}/_transfer.sh"
-        draft.steps.append(". ./_transfer.sh")
-        trusted = " ".join(plan.settings.get("trustedRedirects", []))
-        draft.steps.append(f"_trusted_redirects={call(trusted)}")
+        draft.use_storage(plan.settings)
     on_workers = plan.settings.get("onWorkers")
     if on_workers:
         draft.add("_wait_for", on_workers["lagSec"], "lagSec", *on_workers["paths"])

@@ -38,6 +38,7 @@ class Plan:
         self.assignment: Json = settings.get("assignment", {})
         self.steps: List[Step] = []
         self.tolerated_failures = 0
+        self.uses_storage = "upload" in settings
         if self.production:
             count = self.production["jobs"]
             self.tolerated_failures = count * Fraction(str(self.production["maxFailedPercent"])) // 100
@@ -45,6 +46,7 @@ class Plan:
             with open("_inputs", encoding="utf-8") as file:
                 self._inputs = file.readlines()
             count = len(self._inputs)
+            self.uses_storage |= any(map(is_url, self._inputs))
         for stage in settings["stages"]:
             count = self._add_stage(stage, count)
 
@@ -114,6 +116,10 @@ class Plan:
             name = re.sub(r"[^A-Za-z0-9._+=,@:-]", "_", location.rstrip("/").rsplit("/", 1)[-1])
             inputs.append(Input(location, f"in/{number:05}" + (f"/{name}" if keep_names else ""), sha256 or None))
         return inputs
+
+    def list_downloads(self, key: int) -> List[str]:
+        """The task's remote inputs, except for a production's results, whose digests are known."""
+        return [item.location for item in self.declared_inputs(key, False) if is_url(item.location) and not item.sha256]
 
     def stage_spans(self) -> List[Tuple[str, range]]:
         """The name of each stage, with a range that covers its keys."""

@@ -31,12 +31,6 @@ def group_failures(record: Reader) -> List[Json]:
     return failures
 
 
-def find_twins(record: Reader) -> Optional[Json]:
-    query = "SELECT count(*), min(id), twin FROM tasks INDEXED BY task_twins WHERE twin IS NOT NULL"
-    count, task, twin = record.sql(query).fetchone()
-    return {"count": count, "example": sorted([task, twin])} if count else None
-
-
 class Progress:
     def __init__(self, flow: Flow, dispatcher: Dispatcher) -> None:
         self._flow = flow
@@ -51,7 +45,7 @@ class Progress:
             record = self._flow.record
             self._findings = {
                 "failures": group_failures(record),
-                "twins": find_twins(record),
+                "twins": self._flow.find_twins(),
                 "losses": self._dispatcher.starts.group_losses(),
                 "shortfall": self._dispatcher.space.forecast(),
             }

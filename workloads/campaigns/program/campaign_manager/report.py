@@ -4,7 +4,7 @@ from typing import List, Optional
 
 from .files import is_plain_file
 
-MAX_BYTES = 2**16
+MAX_BYTES = 2**20
 
 
 class Report:

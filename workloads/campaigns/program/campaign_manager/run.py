@@ -12,7 +12,9 @@ from .flow import PENDING, Flow
 from .plan import Json, Plan
 from .progress import Progress
 from .record import Record
-from .summary import is_complete, write_summary
+from .report import Report
+from .summary import write_summary
+from .verification import Verification
 
 AUDIT_SLICE_SEC = 0.2
 CANCELLED = "its owner cancelled it"
@@ -34,8 +36,7 @@ class Run:
         self._flow.note_contested([task["key"] for task in map(self._record.find, uploading) if task])
         self._record.commit()
         inbox.remove_all()
-        legacy.take_over(self._flow)
-        legacy.keep_shell(self._flow)
+        legacy.convert(self._flow)
         self._engine = Engine(settings)
         self._dispatcher = Dispatcher(self._flow, self._engine)
         self._progress = Progress(self._flow, self._dispatcher)
@@ -45,7 +46,10 @@ class Run:
         # Set by the server, which checks requirements and credentials.
         self.is_held = True
         self.excuse_failures = False
+        # A probe is the task that does the work of the phase `probing` or `verifying`.
         self._probe_inbox: Optional[inbox.Inbox] = None
+        self._probe_phase = ""
+        self._verification: Optional[Verification] = None
         self._has_probed = False
         self._refusal: Optional[str] = None
         self._is_hopeless = False
@@ -75,9 +79,6 @@ class Run:
         if not (facts.get("summary") or {}).get("passed") and facts.get("stop") is None:
             flow.retry_failed()
         flow.reconsider_all()
-        # Versions up to 1.3 made no such link.
-        if facts.get("summary") and is_complete(flow):
-            merges.link_merged(flow)
         self._record.commit()
 
     def _start_afresh(self) -> None:
@@ -86,7 +87,11 @@ class Run:
             self._is_hopeless = False
             self._dispatcher.trust_all_hosts()
         summary = self._record.facts.get("summary")
-        if summary and (summary["strays"] or self._record.count(*PENDING)):
+        if summary and (
+            summary["strays"]
+            or self._record.count(*PENDING)
+            or ("repeatsEvents" in summary) != self._flow.repeats_events()
+        ):
             self._flow.reopen()
 
     @property
@@ -94,6 +99,8 @@ class Run:
         """`Phase` in manager.ts."""
         facts = self._record.facts
         if self._record.count(*PENDING) == 0:
+            if self._verification and self._verification.questions:
+                return "refused" if self._refusal else "held" if self.is_held else "verifying"
             return "ended" if facts.get("summary") and self._audit is None else "auditing"
         if facts.get("stop"):
             return str(facts["stop"])
@@ -109,10 +116,11 @@ class Run:
     def work(self) -> bool:
         """Works for up to about a second. Returns False if there is nothing to do."""
         phase, dispatcher = self.phase, self._dispatcher
-        if phase == "probing":
-            self._probe()
+        if phase != self._probe_phase:
+            self._stop_probe()
+        if phase in ("probing", "verifying"):
+            self._probe(phase)
             return True
-        self._stop_probe()
         if phase == "running":
             self._has_probed = True
             dispatcher.supply()
@@ -142,20 +150,33 @@ class Run:
             logging.info("paused: %d tasks in a row have failed", dispatcher.health.failed_in_a_row)
             self._is_hopeless = True
 
-    def _probe(self) -> None:
+    def _probe(self, phase: str) -> None:
+        settings, verification = self._flow.plan.settings, self._verification if phase == "verifying" else None
         if self._probe_inbox is None:
-            order = orders.order_probe(self._flow.plan.settings)
+            if verification:
+                order = orders.order_verification(settings, [question.step for question in verification.questions])
+            else:
+                order = orders.order_probe(settings)
             self._engine.submit(PROBE_KEY, order, 0)
-            self._probe_inbox = order.inbox
+            self._probe_inbox, self._probe_phase = order.inbox, phase
         outcome = self._engine.wait().ended.get(PROBE_KEY)
         if not self._engine.waiting:
             self._dispatcher.last_activity = time.time()
-        if outcome is not None:
-            self._has_probed = outcome.status == 0 and not outcome.error
+        if outcome is None:
+            return
+        has_passed = outcome.status == 0 and not outcome.error
+        output = logs.read_end(self._probe_inbox.log, 4096).strip()
+        if verification:
+            verification.take_answers(Report(self._probe_inbox.report).list_values("answer"))
+            if not has_passed and not outcome.is_lost:
+                cause = outcome.error or f"exit status {outcome.status}: " + output.rpartition("\n")[2]
+                self._refusal = f"remote files are not verified, until you retry or cancel; {cause}"
+        else:
+            self._has_probed = has_passed
             if outcome.status == os.EX_TEMPFAIL:
-                self._refusal = logs.read_end(self._probe_inbox.log, 4096).strip()
-            self._probe_inbox.close()
-            self._probe_inbox = None
+                self._refusal = output
+        self._probe_inbox.close()
+        self._probe_inbox = None
 
     def _stop_probe(self) -> None:
         if self._probe_inbox is not None:
@@ -211,7 +232,14 @@ class Run:
             return self._act_on_task(action, task_id, meant_for)
         if action == "verify":
             self._audit = audit.check_results(self._flow, is_requested=True)
-            return 200, audit.describe_request(self._flow)
+            self._stop_probe()
+            self._verification, self._refusal = Verification(self._flow), None
+            remote = " A task asks the storage for remote files when no other is left." * self._flow.plan.uses_storage
+            return 200, f"All results are being checked. Missing and damaged ones will be made again.{remote}"
+        if action == "cancel" and self._verification and self._verification.questions:
+            self._verification = self._refusal = None
+            if self._record.count(*PENDING) == 0:
+                return 200, "The verification is cancelled."
         if action == "retry":
             count = self._retry()
             return 200, f"Failed tasks queued again: {count}." if count else "There are no failed tasks to retry."

@@ -51,9 +51,10 @@ def summarize_stage(record: Reader, name: str, keys: range, start: float, limit:
 
 
 def is_complete(flow: Flow) -> bool:
-    """Whether all tasks are done, except for tolerated failures."""
+    """Whether all tasks are done, except for tolerated failures, and no job has repeated another."""
     failed_jobs = flow.record.count("failed", keys=flow.plan.steps[0].keys)
-    return flow.are_failures_tolerated() and flow.record.count("failed", "blocked", *PENDING) == failed_jobs
+    is_done = flow.record.count("failed", "blocked", *PENDING) == failed_jobs
+    return is_done and flow.are_failures_tolerated() and not flow.repeats_events()
 
 
 def summarize(flow: Flow, strays: List[str], limit: Optional[int]) -> Json:
@@ -95,6 +96,8 @@ def summarize(flow: Flow, strays: List[str], limit: Optional[int]) -> Json:
             "eventsAskedOfDoneJobs": asked_of_done_jobs,
             "seeds": [seed, seed + jobs - 1],
         }
+        if flow.repeats_events():
+            summary["repeatsEvents"] = True
         if len(plan.steps) > 1 and is_complete(flow):
             summary["merged"] = describe_results(record, plan.steps[-1].keys)
     return summary

@@ -5,7 +5,7 @@ import { readJson } from "../../../../programs/service/files";
 import { messageOf } from "../../../../programs/service/process";
 import { stampFile } from "../digests";
 import { hideOutput, listTroubles } from "../findings";
-import { RELEASE_RECORD, splitInput, stampInputs } from "../folder";
+import { listReplacedInputs, RELEASE_RECORD, splitInput, stampInputs } from "../folder";
 import type { Progress } from "../manager";
 import type { RunChooser } from "../runChoice";
 import { readRecord } from "../runRecord";
@@ -85,8 +85,9 @@ export class ReleaseFollower {
         try {
             declared = await this.keepReleaseName(declared);
             const outcome = current && readOutcome(hideOutput(current.progress), current.campaign);
-            if (outcome !== undefined && declared.work.kind === "validation")
-                this.series.record(current?.folder ?? "", outcome);
+            const isValid = current !== undefined && listReplacedInputs(current.folder).length === 0;
+            if (outcome !== undefined && isValid && declared.work.kind === "validation")
+                this.series.record(current.folder, outcome);
             next = assign(declared, await this.choose(declared, current?.progress));
         } catch (error) {
             if (error instanceof NotYet) next = { ...declared, awaited: error.message };
@@ -114,9 +115,10 @@ export class ReleaseFollower {
     }
 
     /** As without a release, a changed file on the host does not interrupt a production. */
-    private async stampSources({ work }: Campaign): Promise<unknown[]> {
+    private async stampSources({ work, dir }: Campaign): Promise<unknown[]> {
         const stamps: unknown[] = [this.chooser.requests, stampInputs(work)];
         if (work.kind === "production") return stamps;
+        stamps.push(listReplacedInputs(join(dir, "current")));
         const inputs = work.inputsFrom === undefined ? (this.declaredRun?.run?.inputs ?? []) : [];
         const locations = inputs.map((line) => splitInput(line).location).filter((one) => !isStorageUrl(one));
         for (const file of work.files.concat(work.inputList ?? [], locations)) stamps.push(await stampFile(file));
