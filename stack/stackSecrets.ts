@@ -5,10 +5,11 @@ import type { SiteRecord } from "../site/deployed/record";
 import { readDeployedFiles } from "../site/deployed/resources";
 import { withAuthorities } from "../site/plan/certificates";
 import { agentPaths } from "../site/plan/paths";
+import { schedulerPaths } from "../site/plan/schedulers";
 import type { SitePlan } from "../site/plan/types";
 import type { SiteStack } from "./siteStack";
 
-type State = Pick<SiteStack, "readRecord" | "revealResources">;
+type State = Pick<SiteStack, "readRecord" | "revealResources" | "readGenerated">;
 
 /** @returns undefined, with the reason on standard error, when there is none */
 async function tryRecord(state: State): Promise<SiteRecord | undefined> {
@@ -27,11 +28,13 @@ async function tryRecord(state: State): Promise<SiteRecord | undefined> {
 /** What clients of a site's servers need besides its plan. */
 export interface StackSecrets {
     readonly operator: Credential | undefined;
+    /** That of the record, if an unfinished `up` has renewed it. @default - none */
+    readonly previousOperator?: Credential | undefined;
     /** Some agents were last deployed by version 1.3 or older, and have the masters' password. @default false */
     readonly agentsShareLogin?: boolean;
     /** Certificates of the site's own authority, PEM. */
     readonly authorities: string | undefined;
-    /** Those of the site's record, by name. @default - none */
+    /** Those of the site's record, or their successors that the servers have, by name. @default - none */
     readonly passwords?: SiteRecord["secrets"];
     /** The plan with these certificates filled in. */
     readonly plan: SitePlan;
@@ -52,17 +55,38 @@ async function isOnAgents(state: State, { secret }: Credential): Promise<boolean
     return files.some((credentials) => hasPassword(credentials, secret));
 }
 
+/** The record is written when an `up` ends, so after one that has not, the state and some servers have newer secrets. */
+async function readRenewed(
+    plan: SitePlan,
+    state: State,
+): Promise<{ operator?: string; passwords: Record<string, string> }> {
+    const logins = plan.schedulers.flatMap(({ login }) => login?.secret ?? []);
+    const generated = new Map(await state.readGenerated([plan.operator.secret, ...logins]));
+    const operator = generated.get(plan.operator.secret);
+    generated.delete(plan.operator.secret);
+    const files = readDeployedFiles(await state.revealResources(), schedulerPaths("marathon").secrets);
+    const deployed = [...generated].filter(([, password]) => files.some((file) => file.includes(password)));
+    return { operator, passwords: Object.fromEntries(deployed) };
+}
+
 /** Reads the record of the last `up`. Without one, the command continues without them. */
 export async function readStackSecrets(plan: SitePlan, state: State): Promise<StackSecrets> {
     const record = await tryRecord(state);
-    const secret = record?.secrets[plan.operator.secret];
-    const operator = secret === undefined ? undefined : { principal: plan.operator.principal, secret };
+    const renewed = record && (await readRenewed(plan, state));
+    const secrets = new Set(
+        [renewed?.operator, record?.secrets[plan.operator.secret]].filter((one) => one !== undefined),
+    );
+    const [operator, previousOperator] = Array.from(secrets, (secret) => ({
+        principal: plan.operator.principal,
+        secret,
+    }));
     const authorities = (plan.certificates && record?.authorities) || undefined;
     return {
         operator,
+        previousOperator,
         agentsShareLogin: operator && (await isOnAgents(state, operator)),
         authorities,
-        passwords: record?.secrets,
+        passwords: record && { ...record.secrets, ...renewed?.passwords },
         plan: authorities === undefined ? plan : withAuthorities(plan, authorities),
     };
 }

@@ -1,15 +1,17 @@
 /** `pulumi-mesos status`: the state of a site. */
 import { renameSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { UsageError } from "../../common/errors";
-import { openSite } from "../../operations/observe/connect";
+import { firstLine, UsageError } from "../../common/errors";
+import { openSite, type OpenSite } from "../../operations/observe/connect";
 import { readCoreHours } from "../../operations/observe/shares/coreHours";
+import { FollowedSite } from "../../operations/observe/status/followSite";
 import type { SiteStatus } from "../../operations/observe/status/model";
+import { createReport } from "../../operations/report/report";
+import { runPreview } from "../../stack/preview/runPreview";
 import { hasColors } from "../commandLine";
 import { withProgressLine } from "../progressLine";
 import { createDetailReader } from "./details";
 import { renderPage } from "./page";
-import { followSite } from "./reader";
 import { parsePort, serveStatus } from "./serve";
 import { formatCoreHours, parsePeriod } from "./shares";
 import { formatTable } from "./table";
@@ -29,6 +31,18 @@ function formatStatus(status: SiteStatus, isWatching: boolean): string {
     return isWatching
         ? `\u001b[H\u001b[2J${formatTable(status, { columns, colours, rows })}\n`
         : `${formatTable(status, { columns, colours })}\n`;
+}
+
+async function findDrift({ stack, folder }: OpenSite): Promise<string[]> {
+    try {
+        const { drift = [], unseen } = createReport(await runPreview({ stack, folder, look: "try" }));
+        return [
+            ...drift.flatMap(({ names, lines }) => lines.map((line) => `${names.join(", ")}: ${line}`)),
+            ...unseen.map((line) => `not checked: ${line}`),
+        ];
+    } catch (error) {
+        return [`not checked: ${firstLine(error)}`];
+    }
 }
 
 function parseInterval(watch: string | undefined): number | undefined {
@@ -63,9 +77,10 @@ export async function showStatus({
         process.stdout.write(`${json ? JSON.stringify(report, undefined, 2) : formatCoreHours(report)}\n`);
         return 0;
     }
-    const { read, connect } = await followSite(deployed, options, drift);
+    const site = await FollowedSite.start(deployed, options);
+    const read = async () => site.read(drift ? await findDrift(deployed) : undefined);
     const { stack } = deployed;
-    const readDetail = createDetailReader(connect);
+    const readDetail = createDetailReader(site);
     if (serve) return serveStatus({ stack, read, readDetail, port, refreshSec: intervalSec ?? 10 });
     for (;;) {
         const status = await withProgressLine(read);

@@ -3,15 +3,18 @@ import { UsageError } from "../../common/errors";
 import { html, type Html, type HtmlContent, joinHtml } from "../../common/html";
 import { renderTable } from "../../common/pageShell";
 import type { Answer, Reason } from "../../operations/diagnose/answer";
-import { answerQuestion } from "../../operations/diagnose/question";
+import { explainName } from "../../operations/diagnose/question";
 import type { Target } from "../../operations/observe/findTarget";
 import { describeEnd, describeTask, TaskLogs } from "../../operations/observe/logs/taskLogs";
 import type { SiteServers } from "../../operations/observe/servers";
+import type { FollowedSite } from "../../operations/observe/status/followSite";
 import { selectTasks, type SubjectKind } from "../../operations/observe/tasks/selectTasks";
 import { TaskReader } from "../../operations/observe/tasks/siteTasks";
 import { readTaskList, type TaskList, type TaskRow } from "../../operations/observe/tasks/taskList";
 import { describeEmpty, taskCells, taskColumns } from "../taskTable";
 import { renderLink } from "./page";
+
+type Site = Pick<FollowedSite, "open" | "connect">;
 
 export interface DetailPage {
     readonly title: string;
@@ -109,8 +112,8 @@ export function renderAnswer({ state, summary, reasons, notes }: Answer): Html {
     return joinHtml([verdict, ...reasons.map(renderReason), renderNotes(notes)]);
 }
 
-async function readWhyPage(servers: SiteServers, name: string, kind: Target["kind"] | undefined): Promise<DetailPage> {
-    const answer = await answerQuestion(servers, name, kind, Date.now());
+async function readWhyPage(site: Site, name: string, kind: Target["kind"] | undefined): Promise<DetailPage> {
+    const answer = await explainName(site.open, site.connect(), name, kind);
     const subjectKind = answer.kind === "agent" ? "host" : KINDS.find((one) => one === answer.kind);
     const link =
         subjectKind &&
@@ -118,13 +121,12 @@ async function readWhyPage(servers: SiteServers, name: string, kind: Target["kin
     return { title: `Why: ${answer.kind} ${answer.name}`, main: html`${renderAnswer(answer)}${link ?? ""}` };
 }
 
-/** @param connect is called for each page, because the servers remember their failures */
 export const createDetailReader =
-    (connect: () => SiteServers): DetailReader =>
+    (site: Site): DetailReader =>
     async (page, query) => {
         const name = query.get("name") ?? undefined;
         const kind = KINDS.find((one) => one === query.get("kind"));
-        if (page === "tasks") return readTasksPage(connect(), name, kind, query.has("all"));
-        if (page === "logs") return readLogsPage(connect(), query.get("task") ?? "");
-        return page === "why" ? readWhyPage(connect(), name ?? "", kind) : undefined;
+        if (page === "tasks") return readTasksPage(site.connect(), name, kind, query.has("all"));
+        if (page === "logs") return readLogsPage(site.connect(), query.get("task") ?? "");
+        return page === "why" ? readWhyPage(site, name ?? "", kind) : undefined;
     };

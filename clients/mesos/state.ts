@@ -34,6 +34,8 @@ export interface MesosState extends AgentList {
     readonly roles: readonly RoleState[];
     readonly frameworks: readonly FrameworkState[];
     readonly maintenance: readonly MaintenanceState[];
+    /** Of the masters. @default - they have none, or it is unknown */
+    readonly region?: string | undefined;
 }
 
 /** Ports and sets are texts, and are left out. */
@@ -86,14 +88,15 @@ export function listMaintenance(windows: readonly Window[], down: readonly (stri
     });
 }
 
-/** @param poolOf the pool of the agent with a host name */
+/** Completes the two lists that most callers read anyway. */
 export async function readMesosState(
     master: MasterPages & OperatorApi,
-    poolOf: (hostname: string) => string | undefined,
+    agentList = readAgentList(master),
+    roleList = readRoles(master),
 ): Promise<MesosState> {
     const [agents, roles, frameworks, schedule, status] = await Promise.all([
-        readAgentList(master, { poolOf }),
-        readRoles(master),
+        agentList,
+        roleList,
         getFrameworks(master),
         master.readPath("/maintenance/schedule"),
         master.readPath("/maintenance/status"),

@@ -19,8 +19,7 @@ import type { SiteServers } from "../observe/servers";
 import { readLeaderStatus } from "../observe/shares/frameworks";
 import { readDocker, reliesOnDocker } from "../observe/status/dockerStatus";
 import type { ServiceStatus } from "../observe/status/model";
-import { agentStatus, doubtSilence, masterStatus, readMaster, readService } from "../observe/status/serviceStatus";
-import { Connections } from "../observe/work/losses";
+import { doubtSilence, readServices } from "../observe/status/serviceStatus";
 import { type Answer, makeAnswer } from "./answer";
 import { addFailingWorkers } from "./failingWorkers";
 import { listMissingTasks } from "./missingTasks";
@@ -57,9 +56,9 @@ async function addUnits(
 ): Promise<ServiceFacts> {
     const status = failures.has("Mesos") ? doubtSilence(found) : found;
     if (isInOrder(status) || status.state === "drained") return { spec, status };
-    const units = await readUnits(spec, ssh);
-    if ("error" in units) return { spec, status, units };
     const folders = [...listDataFolders(spec), ...(spec.mount === undefined ? [] : [spec.mount])];
+    const units = await readUnits(spec, ssh, folders);
+    if ("error" in units) return { spec, status, units };
     return { spec, status, units: { ...units, missingMounts: await readMissingMounts(ssh, spec, folders) } };
 }
 
@@ -70,14 +69,16 @@ async function readDockerFacts({ access: { ssh } }: SiteServers, agent: HostSpec
     return { spec: agent, status, units: await readUnits({ ...agent, units }, ssh) };
 }
 
-const readServices = (servers: SiteServers, specs: readonly HostSpec[]): Promise<ServiceFacts[]> =>
-    Promise.all(specs.map(async (spec) => addUnits(servers, spec, await readService(spec))));
+async function readFacts(servers: SiteServers, specs: readonly HostSpec[]): Promise<ServiceFacts[]> {
+    const { services } = await readServices(servers, specs);
+    return Promise.all(services.map(({ spec, service }) => addUnits(servers, spec, service)));
+}
 
 /** The answer where the server that runs the work cannot be read: then that server is the reason. */
 async function explainUnreadable(servers: SiteServers, kind: WorkKind, name: string): Promise<Answer> {
     const title = serverTitles[kind];
     const members = listSchedulers(servers).find((one) => one.title === title)?.scheduler.members ?? [];
-    const broken = (await readServices(servers, members)).filter(({ status }) => !isInOrder(status));
+    const broken = (await readFacts(servers, members)).filter(({ status }) => !isInOrder(status));
     return makeAnswer({
         kind,
         name,
@@ -104,9 +105,9 @@ const explainMissing = (kind: WorkKind, name: string): Answer =>
 async function doubtInstances(servers: SiteServers, instances: readonly Instance[]): Promise<readonly Instance[]> {
     if (instances.length === 0) return instances;
     const ids = instances.flatMap(({ agentId }) => agentId ?? []);
-    const connections = await Connections.read(servers, ids);
+    const findDown = await servers.snapshot.readDownAmong(ids);
     return instances.map((one) =>
-        one.state !== "ended" && connections?.findDown(one.host) !== undefined ? { ...one, state: "unreachable" } : one,
+        one.state !== "ended" && findDown?.(one.host) !== undefined ? { ...one, state: "unreachable" } : one,
     );
 }
 
@@ -195,7 +196,7 @@ export async function explainScheduledJob(
             job,
             role: config === undefined ? "*" : schedulerRole(access.site, config),
             ends,
-            lostRuns: await (await Connections.read(servers))?.findLostRuns([job]),
+            lostRuns: await servers.snapshot.findLostRuns([job]),
             differences: findJobDifferences(declared, job.definition),
         },
         mesos,
@@ -208,17 +209,9 @@ export async function explainDeclaredHost(
     host: string,
     { mesos, nowMs }: Surroundings,
 ): Promise<Answer> {
-    const { plan, operator } = servers.access;
-    const leader = mesos && { agents: mesos.agents, metrics: {} };
-    const readStatus = async (spec: HostSpec): Promise<ServiceStatus> => {
-        if (spec.service.kind === "mesosAgent") return agentStatus(spec, leader);
-        return spec.service.kind === "mesosMaster"
-            ? masterStatus(await readMaster(spec, operator, plan.masters.tls), leader)
-            : readService(spec);
-    };
     // Nothing listens on a backup timer.
-    const specs = listServices(plan).filter((spec) => spec.host === host && listens(spec.service.kind));
-    const services = await Promise.all(specs.map(async (spec) => addUnits(servers, spec, await readStatus(spec))));
+    const specs = listServices(servers.access.plan).filter((spec) => spec.host === host && listens(spec.service.kind));
+    const services = await readFacts(servers, specs);
     const agent = services.find(({ spec, status }) => reliesOnDocker({ spec, service: status }))?.spec;
     if (agent !== undefined) services.push(await readDockerFacts(servers, agent));
     return addStoppedWork(servers, explainHost(host, services, mesos, nowMs));
@@ -248,10 +241,7 @@ export async function explainScheduler(
         return explainFramework({ ...facts, services: [], waiting: [], wantsOffers: true }, mesos, nowMs);
     }
     const { title, scheduler } = own;
-    const [services, status] = await Promise.all([
-        readServices(servers, scheduler.members),
-        readLeaderStatus(scheduler),
-    ]);
+    const [services, status] = await Promise.all([readFacts(servers, scheduler.members), readLeaderStatus(scheduler)]);
     const service = scheduler.members[0]?.service;
     const { frameworkName, principal } = service !== undefined && "frameworkName" in service ? service : {};
     const roles = mesos?.frameworks.find((one) => one.name === frameworkName)?.roles ?? [];

@@ -10,7 +10,7 @@ export async function addFormerServices(answer: Answer, { resources }: OpenSite,
     if (!isAboutHost(answer) || answer.reasons.some(({ code }) => code === "host")) return answer;
     const problems = formerHostProblems(await readFormerHosts(resources, ssh, answer.name));
     if (problems.length === 0) return answer;
-    const reasons = [...answer.reasons, ...problems.map((text) => ({ code: "former", text: `${text}.` }))];
+    const reasons = [...answer.reasons, ...problems.map(({ code, text, fix }) => ({ code, text: `${text}.`, fix }))];
     const summary =
         answer.state === "asDeclared"
             ? `Host ${answer.name} has services that are no longer declared.`

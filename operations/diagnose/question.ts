@@ -1,8 +1,11 @@
 /** Finds what a name means, and explains its state. */
 import { UsageError } from "../../common/errors";
 import { listServices } from "../../site/plan/services";
+import type { OpenSite } from "../observe/connect";
 import { findTarget, isNamedBy, matchTargets, type Target, unknownTarget } from "../observe/findTarget";
 import { listFrameworks, listHosts, readWorkNames } from "../observe/listTargets";
+import { readMachineStates } from "../observe/machines";
+import { readAutoscalerStatus } from "../observe/pools/status";
 import type { SiteServers } from "../observe/servers";
 import { readFrameworkShares } from "../observe/shares/frameworks";
 import { fullNameOf } from "../observe/work/item";
@@ -10,8 +13,13 @@ import { readOtherWork } from "../observe/work/otherWork";
 import type { Answer } from "./answer";
 import { explainAgent, explainDeclaredHost, explainScheduledJob, explainScheduler, explainWork } from "./explain";
 import { addFailingWorkers } from "./failingWorkers";
+import { addFieldPlaces } from "./fieldPlaces";
+import { addFormerServices } from "./formerServices";
 import { addHostNames } from "./hostNames";
+import { addMachineStates, listSuspectHosts } from "./machines";
 import { explainItem, toWorkTarget, type WorkTarget } from "./otherWork";
+import { addPoolTroubles } from "./pools";
+import { addRollback } from "./rollback";
 import { addHolders, addMissingWorkers, addWaitingRuns, lacksRoom } from "./sharing";
 
 async function explainTarget(
@@ -122,4 +130,18 @@ export async function answerQuestion(
     nowMs: number,
 ): Promise<Answer> {
     return addHostNames(await findAnswer(servers, query, kind, nowMs), servers.agents.values());
+}
+
+/** The whole answer of `why`: that of the servers, with what the state, the cloud and the autoscaler add to it. */
+export async function explainName(
+    site: OpenSite,
+    servers: SiteServers,
+    query: string,
+    kind: Target["kind"] | undefined,
+): Promise<Answer> {
+    const { plan, resources } = site;
+    const found = await addRollback(site, servers, await answerQuestion(servers, query, kind, Date.now()));
+    const machines = await readMachineStates(plan, listSuspectHosts(found, servers), resources);
+    const known = await addFormerServices(addMachineStates(found, machines), site, servers.access.ssh);
+    return addPoolTroubles(addFieldPlaces(known, site), plan, () => readAutoscalerStatus(plan, new Set()));
 }

@@ -8,7 +8,7 @@ import type { Reason } from "./answer";
 
 export async function explainUnserved(servers: SiteServers, { id, definition, instances }: LiveApp): Promise<Reason[]> {
     if (listGroups(readLabelledApp(definition)).length === 0 || instances === 0) return [];
-    const answers = await servers.askBalancers(id);
+    const answers = await servers.snapshot.askBalancers(id);
     const silence = explainSilence(answers);
     if (silence !== undefined)
         return [{ code: "unserved", text: `No load balancer answers: ${silence}.`, fix: "ask `status` about them" }];

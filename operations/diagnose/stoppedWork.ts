@@ -2,7 +2,7 @@
 import { listDataSets } from "../../site/services/backup/dataSets";
 import { listSoleHosts, type SoleHost } from "../../site/plan/soleHosts";
 import type { SiteServers } from "../observe/servers";
-import { readDefinitionStates } from "../observe/work/definitions";
+import { readDefinedWork } from "../observe/work/definitions";
 import type { WorkItem } from "../observe/work/item";
 import type { Answer, Reason } from "./answer";
 
@@ -39,7 +39,7 @@ export async function addStoppedWork(servers: SiteServers, answer: Answer): Prom
     const isLost = answer.reasons.some(({ code }) => code === "host");
     const sole = isLost ? listSoleHosts(site, plan).filter((one) => one.host === host) : [];
     const isAgent = servers.agents.has(host);
-    const items = (isAgent ? await readDefinitionStates(servers) : []).filter(
+    const items = (isAgent ? (await readDefinedWork(servers)).declared : []).filter(
         ({ name, lostOn = [] }) =>
             (lostOn.includes(host) || (isLost && lostOn.includes(""))) && !sole.some(({ data }) => data?.app === name),
     );

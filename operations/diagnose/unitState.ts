@@ -25,6 +25,8 @@ export type UnitReport =
           readonly log: readonly string[];
           /** The last errors of the past minutes, which the lines of a new start push out of `log`. @default - none */
           readonly errors?: readonly string[];
+          /** Mount points of the file systems with its data that have no space left. @default - none */
+          readonly fullDisks?: readonly string[];
           /** Mount points at or above the service's data on which nothing is mounted. @default - unknown */
           readonly missingMounts?: readonly string[];
       }
@@ -44,8 +46,10 @@ const properties = [
 ];
 const errorMark = "-- errors --";
 const timeMark = "-- time --";
-/** Errors of log4j and glog, and the first lines of Java's exceptions. */
-const errorPattern = "(^| )(ERROR|FATAL) |^[EF][0-9]{4,8} |^(Caused by: )?[a-z.]+[.][A-Za-z.$]*(Exception|Error)";
+const diskMark = "-- disks --";
+/** Errors of log4j and glog, of a full disk, and the first lines of Java's exceptions. */
+const errorPattern =
+    "(^| )(ERROR|FATAL) |^[EF][0-9]{4,8} |No space left on device|^(Caused by: )?[a-z.]+[.][A-Za-z.$]*(Exception|Error)";
 
 /** @param text output of `systemctl show` for one unit */
 function parseUnit(text: string, nowSec: number): UnitState {
@@ -69,7 +73,9 @@ function parseUnit(text: string, nowSec: number): UnitState {
 
 /** @param text output of the command below */
 export function parseUnits(text: string): Extract<UnitReport, { units: unknown }> {
-    const [states = "", log = "", errors, time] = text.split(new RegExp(`(?:${logMark}|${errorMark}|${timeMark})\n`));
+    const [states = "", log = "", errors, time, disks] = text.split(
+        new RegExp(`(?:${logMark}|${errorMark}|${timeMark}|${diskMark})\n`),
+    );
     const toLines = (part: string): string[] =>
         maskPasswords(part)
             .split("\n")
@@ -82,11 +88,16 @@ export function parseUnits(text: string): Extract<UnitReport, { units: unknown }
             .map((part) => parseUnit(part, Number(time))),
         log: toLines(log),
         errors: errors === undefined ? undefined : toLines(errors),
+        fullDisks: disks === undefined ? undefined : [...new Set(disks.match(/(?<= 100% +)\/.*/g))],
     };
 }
 
-/** Never throws. */
-export async function readUnits({ host, connection, units }: HostSpec, ssh: Ssh): Promise<UnitReport> {
+/** Never throws. @param folders where the service keeps data */
+export async function readUnits(
+    { host, connection, units }: HostSpec,
+    ssh: Ssh,
+    folders: readonly string[] = [],
+): Promise<UnitReport> {
     const names = Object.keys(units).join(" ");
     const show = `TZ=UTC systemctl show -p ${properties.join(",")} ${names}`;
     const log = lastLogLines(Object.keys(units), logLines);
@@ -94,7 +105,9 @@ export async function readUnits({ host, connection, units }: HostSpec, ssh: Ssh)
         .map((unit) => `_SYSTEMD_UNIT=${unit}`)
         .join(" ");
     const errors = `journalctl -q --since=-5min -o cat --no-pager ${matches} | grep -E "${errorPattern}" | tail -n ${logLines}`;
-    const command = `sh -c '${show}; echo "${logMark}"; ${log}; echo "${errorMark}"; ${errors}; echo "${timeMark}"; date +%s'`;
+    // A network disk may hang, and a folder may be missing.
+    const disks = `timeout 5 df -P / ${folders.filter((folder) => /^[\w./-]+$/.test(folder)).join(" ")} 2>/dev/null || true`;
+    const command = `sh -c '${show}; echo "${logMark}"; ${log}; echo "${errorMark}"; ${errors}; echo "${timeMark}"; date +%s; echo "${diskMark}"; ${disks}'`;
     try {
         return parseUnits(await ssh.runCommand(host, connection, command, { step: "units", stdin: "", timeoutSec }));
     } catch (error) {

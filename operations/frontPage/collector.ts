@@ -1,7 +1,10 @@
 /** Keeps the last answer of each source, so that no request waits for one, and none for another. */
 import type { ReleaseRow } from "../../clients/releases/row";
 import { firstLine } from "../../common/errors";
+import { formatNames } from "../../common/wording";
 import type { FrontPageFile } from "../../programs/pages/settings";
+import { formatTime } from "../observe/amounts";
+import { assignWork, type Problem } from "../observe/problem";
 import { listRoleShares, type SiteShares } from "../observe/shares/roleShares";
 import type { Reading, ShownWork, Source } from "./sources";
 
@@ -19,6 +22,8 @@ export interface Overview {
     /** ISO 8601. */
     readonly at: string;
     readonly gaps: readonly Gap[];
+    /** As `status` has them, but only those of work and of the agents that it needs. */
+    readonly problemDetails: readonly Problem[];
     readonly releases: readonly ReleaseRow[];
     readonly work: readonly ShownWork[];
     /** Undefined until the masters have answered. */
@@ -42,6 +47,46 @@ const asUnknown = ({ kind, name, url, text }: ShownWork): ShownWork => ({
     state: "unknown",
     text: `last known: ${text}`,
 });
+
+function describeGap({ source, reason, readAt }: Gap): Problem {
+    const age = readAt === undefined ? "" : ` Its data is from ${formatTime(readAt)}.`;
+    return { code: "unchecked", text: `${source} cannot be read: ${reason}.${age}` };
+}
+
+interface Result extends Reading {
+    readonly source: Source;
+    readonly gap: Gap | undefined;
+}
+
+/** A page that has stopped with its host is a part of that host's problem. */
+function judge(results: readonly Result[]): Pick<Overview, "work" | "problemDetails"> {
+    const dead = new Set(
+        results
+            .filter(({ gap }) => gap === undefined)
+            .flatMap(({ silentHosts = [], work = [] }) => [
+                ...silentHosts,
+                ...work.flatMap(({ lostOn = [] }) => lostOn),
+            ])
+            .filter(Boolean),
+    );
+    const work = results.flatMap(({ work: found, source: { host = "", expected = [] }, gap }): readonly ShownWork[] => {
+        if (gap === undefined) return found ?? expected;
+        if (!dead.has(host)) return found?.map(asUnknown) ?? expected;
+        return expected.map((item) => ({
+            ...item,
+            state: "failing",
+            text: `stopped; its host ${host} is down`,
+            lostOn: [host],
+        }));
+    });
+    const hosts = [...dead];
+    const outage = { code: "host", text: `no agent answers on ${formatNames(hosts)}`, hosts };
+    const { outages, others } = assignWork(hosts.length === 0 ? [] : [outage], work);
+    const gaps = results.flatMap(({ source: { host = "" }, gap }) => (gap === undefined || dead.has(host) ? [] : gap));
+    // The page is about work, and does not know which agents are meant to be off.
+    const harmful = outages.filter((problem) => problem.work !== undefined);
+    return { work, problemDetails: [...gaps.map(describeGap), ...harmful, ...others] };
+}
 
 export class Collector {
     private readonly entries: readonly Entry[];
@@ -106,9 +151,7 @@ export class Collector {
             at: new Date(this.now()).toISOString(),
             gaps: all.flatMap(({ gap }) => gap ?? []),
             releases: all.flatMap(({ releases = [] }) => releases),
-            work: all.flatMap(
-                ({ work, source, gap }) => (gap === undefined ? work : work?.map(asUnknown)) ?? source.expected ?? [],
-            ),
+            ...judge(all),
             shares: roles && { roles: listRoleShares(roles, queues), unread: [...sharedSchedulers, ...unread] },
         };
     }

@@ -6,29 +6,29 @@ import { renderNavigation } from "../../programs/pages/navigation";
 import { renderReleases } from "../../programs/pages/releases";
 import { linkToUrl } from "../../programs/service/html";
 import { formatTime } from "../observe/amounts";
+import { formatProblem, type Problem } from "../observe/problem";
 import { renderBody } from "../observe/view/liveBody";
 import { renderRoles } from "../observe/view/roles";
 import { renderWork } from "../observe/view/work";
-import type { Gap, Overview } from "./collector";
+import type { Overview } from "./collector";
 
 /** The table of work has the rest. */
-const MAX_LISTED_FAILURES = 10;
+const MAX_LISTED_PROBLEMS = 20;
 
-function renderGap({ source, reason, readAt }: Gap): Html {
-    const age = readAt === undefined ? "" : ` Its data is from ${formatTime(readAt)}.`;
-    return html`<li>${source} cannot be read: ${reason}.${age}</li>`;
+function renderProblem(problem: Problem, { work }: Overview): Html {
+    const [first] = problem.code === "work" ? (problem.work ?? []) : [];
+    const item = work.find(({ kind, name }) => kind === first?.kind && name === first.name);
+    return item === undefined
+        ? html`<li>${formatProblem(problem)}</li>`
+        : html`<li>${item.kind} ${linkToUrl(item.url, item.name)}: ${item.problem ?? item.text}</li>`;
 }
 
 export function renderFrontPage(overview: Overview, refreshSec: number): string {
-    const { site, at, gaps, releases, work, shares } = overview;
-    const failures = work
-        .filter(({ state }) => state === "failing")
-        .map(
-            ({ kind, name, url, text, problem }) => html`<li>${kind} ${linkToUrl(url, name)}: ${problem ?? text}</li>`,
-        );
-    const count = gaps.length + failures.length;
+    const { site, at, problemDetails, releases, work, shares } = overview;
+    const count = problemDetails.length;
     const verdict = count === 0 ? "no work is failing" : formatCount(count, "problem");
-    const problems = count === 0 ? "" : html`<ul>${gaps.map(renderGap)}${failures.slice(0, MAX_LISTED_FAILURES)}</ul>`;
+    const listed = problemDetails.slice(0, MAX_LISTED_PROBLEMS).map((problem) => renderProblem(problem, overview));
+    const problems = count === 0 ? "" : html`<ul>${listed}</ul>`;
     const roles =
         shares?.roles.length === 0 ? html`<h2>Roles</h2>\n<p>No role uses any CPUs.</p>` : renderRoles(overview);
     const header = html`${renderNavigation()}<h1>${site}</h1>

@@ -3,25 +3,23 @@ import { readFileSync } from "node:fs";
 import { readFrameworkLeader } from "../../clients/frameworkLeader";
 import { type Endpoint, HttpGroup } from "../../clients/http/group";
 import { MarathonClient } from "../../clients/marathon/client";
-import { readAgentList } from "../../clients/mesos/agentList";
+import { explainSilence } from "../../clients/marathon/serving";
 import { HttpMesosClient } from "../../clients/mesos/client";
-import { readRoles, type RoleState } from "../../clients/mesos/state";
+import type { RoleState } from "../../clients/mesos/state";
 import { MetronomeClient } from "../../clients/metronome/client";
 import type { ReleaseRow } from "../../clients/releases/row";
 import { groupBy } from "../../common/groupBy";
 import { isObject } from "../../common/json";
-import { compareNames } from "../../common/wording";
 import type { FrontPageFile, SchedulerAccess, WorkSubject } from "../../programs/pages/settings";
 import type { FrameworkStatus } from "../../programs/service/frameworkStatus";
 import { findWaitingInstances, findWaitingRuns } from "../../programs/sharing/waiting";
 import { workReaders } from "../../workloads/readers";
-import type { WorkItem } from "../observe/work/item";
-import { createFindDown } from "../observe/work/losses";
+import { type Servers, Snapshot } from "../observe/snapshot";
+import { hideCauses, type ShownItem } from "../observe/work/item";
 import { listQuotas } from "../observe/work/quotas";
-import { byId, describeJob, readMarathonStates, type States } from "../observe/work/states";
+import { readMarathonWork, readMetronomeWork } from "../observe/work/states";
 
-/** Without causes, which quote the output of tasks. */
-export interface ShownWork extends Omit<WorkItem, "causes" | "project"> {
+export interface ShownWork extends ShownItem {
     /** Of its page. */
     readonly url?: string;
 }
@@ -30,10 +28,14 @@ export interface Reading extends Pick<FrameworkStatus, "waiting" | "shares"> {
     readonly work?: readonly ShownWork[];
     readonly releases?: readonly ReleaseRow[];
     readonly roles?: readonly RoleState[];
+    /** Of the agents that the leading master misses, but has not given up. */
+    readonly silentHosts?: readonly string[];
 }
 
 export interface Source {
     readonly title: string;
+    /** @default - it has several */
+    readonly host?: string;
     /** Shown until its first answer. @default - nothing */
     readonly expected?: readonly ShownWork[];
     /** It knows what waits for resources. @default false */
@@ -51,51 +53,50 @@ const toEndpoint = ({ urls, username, password, caFile }: SchedulerAccess): Endp
     ca: caFile && readFileSync(caFile, "utf8"),
 });
 
-const listStates = (kind: string, states: States): ShownWork[] =>
-    Array.from(states, ([name, state]) => ({ kind, name, ...state })).sort((a, b) => compareNames(a.name, b.name));
-
-const createMesosClient = ({ masters, credential, tls }: FrontPageFile["mesos"]): HttpMesosClient =>
-    new HttpMesosClient(masters, credential, {
+function connectServers({
+    mesos: { masters, credential, tls },
+    marathon,
+    metronome,
+    balancers,
+}: FrontPageFile): Servers {
+    const transport = {
         answerMs: TIMEOUTS.answerMs,
         tls: tls && { mode: tls.mode, ca: readFileSync(tls.caFile, "utf8") },
-    });
-
-function connectMesos(settings: FrontPageFile["mesos"]): Source {
-    const client = createMesosClient(settings);
-    const read = async (): Promise<Reading> => {
-        const roles = await readRoles(client);
-        return { roles, work: listQuotas(roles) };
     };
-    return { title: "Mesos", read };
+    return {
+        masters: new HttpMesosClient(masters, credential, transport),
+        marathon: marathon && new MarathonClient(toEndpoint(marathon), TIMEOUTS),
+        metronome: metronome && new MetronomeClient(toEndpoint(metronome), TIMEOUTS),
+        jobFramework: metronome?.frameworkName,
+        balancers: balancers && { urls: balancers },
+    };
 }
 
-function connectMarathon(access: SchedulerAccess, masters: HttpMesosClient): Source {
-    const client = new MarathonClient(toEndpoint(access), TIMEOUTS);
-    const read = async (): Promise<Reading> => {
-        // Masters that do not answer are a gap of their own.
-        const down = readAgentList(masters).then(
-            (list) => createFindDown([list]),
-            () => undefined,
-        );
-        const [{ apps, pods }, queue] = await Promise.all([readMarathonStates(client, down), client.readQueue()]);
-        return { work: [...listStates("app", apps), ...listStates("pod", pods)], waiting: findWaitingInstances(queue) };
-    };
-    return { title: "Marathon", isScheduler: true, read };
+async function readMesos(snapshot: Snapshot): Promise<Reading> {
+    const [roles, { agents, awaited }, findDown] = await Promise.all([
+        snapshot.readRoles(),
+        snapshot.readAgents(),
+        snapshot.readDown(),
+    ]);
+    const silentHosts = [...agents, ...awaited].flatMap(({ hostname }) => findDown?.(hostname) ?? []);
+    return { roles, work: listQuotas(roles), silentHosts };
 }
 
-function connectMetronome(access: NonNullable<FrontPageFile["metronome"]>): Source {
-    const client = new MetronomeClient(toEndpoint(access), TIMEOUTS);
-    const read = async (): Promise<Reading> => {
-        const jobs = await client.listJobsWithResults();
-        return {
-            work: listStates(
-                "job",
-                byId(jobs, (job) => describeJob(job)),
-            ),
-            waiting: findWaitingRuns(jobs, access.role),
-        };
-    };
-    return { title: "Metronome", isScheduler: true, read };
+async function readMarathon(snapshot: Snapshot): Promise<Reading> {
+    const [work, queue] = await Promise.all([readMarathonWork(snapshot), snapshot.readQueue()]);
+    return { work: work.map(hideCauses), waiting: findWaitingInstances(queue) };
+}
+
+async function readMetronome(snapshot: Snapshot, role: string): Promise<Reading> {
+    const [work, jobs] = await Promise.all([readMetronomeWork(snapshot), snapshot.readJobs()]);
+    return { work: work.map(hideCauses), waiting: findWaitingRuns(jobs, role) };
+}
+
+/** What they do not serve is part of the state of the apps. */
+async function checkBalancers(snapshot: Snapshot): Promise<Reading> {
+    const silence = explainSilence(await snapshot.readBalancers());
+    if (silence !== undefined) throw new Error(silence);
+    return {};
 }
 
 function connectFramework({ title, urls }: FrontPageFile["frameworks"][number]): Source {
@@ -137,13 +138,24 @@ function connectPage(subjects: readonly [WorkSubject, ...WorkSubject[]]): Source
         state: "unknown",
         text: "",
     }));
-    return { title: `${first.kind} ${first.name}`, expected, read };
+    return { title: `${first.kind} ${first.name}`, host: first.host, expected, read };
 }
 
-export const connectSources = ({ work, marathon, metronome, mesos, frameworks }: FrontPageFile): Source[] => [
-    ...Array.from(groupBy(work, ({ url }) => url).values(), connectPage),
-    ...(marathon === undefined ? [] : [connectMarathon(marathon, createMesosClient(mesos))]),
-    ...(metronome === undefined ? [] : [connectMetronome(metronome)]),
-    connectMesos(mesos),
-    ...frameworks.map(connectFramework),
-];
+export function connectSources(settings: FrontPageFile): Source[] {
+    const { work, marathon, metronome, balancers, frameworks } = settings;
+    const servers = connectServers(settings);
+    let shared: Snapshot | undefined;
+    /** The sources of one round start together, and get the same snapshot. */
+    const take = (): Snapshot => {
+        queueMicrotask(() => (shared = undefined));
+        return (shared ??= new Snapshot(servers));
+    };
+    return [
+        ...Array.from(groupBy(work, ({ url }) => url).values(), connectPage),
+        marathon && { title: "Marathon", isScheduler: true, read: () => readMarathon(take()) },
+        metronome && { title: "Metronome", isScheduler: true, read: () => readMetronome(take(), metronome.role) },
+        { title: "Mesos", read: () => readMesos(take()) },
+        balancers && { title: "The load balancers", read: () => checkBalancers(take()) },
+        ...frameworks.map(connectFramework),
+    ].filter((source) => source !== undefined);
+}

@@ -1,8 +1,9 @@
 /** How a verb gets from its options to a running site: its plan, SSH to its hosts, and clients of its servers. */
-import type { RecordedResource } from "../../clients/pulumiState";
+import type { PendingOperation, RecordedResource } from "../../clients/pulumiState";
 import type { Connection } from "../../clients/ssh/connection";
 import { openSsh } from "../../clients/ssh/ssh";
 import { firstLine, UserError } from "../../common/errors";
+import { withDeployedSchedulers } from "../../site/deployed/schedulers";
 import { keepMembers } from "../../site/plan/elastic";
 import { expandHosts } from "../../site/plan/hosts";
 import { schedulerServer } from "../../site/plan/schedulers";
@@ -10,6 +11,7 @@ import { listServices } from "../../site/plan/services";
 import type { SitePlan } from "../../site/plan/types";
 import { hasPlaceholder } from "../../site/unknownValues";
 import { listReportedWork } from "../../site/workloads/workload";
+import { prepareCloudVariables } from "../../stack/cloudVariables";
 import { completeConnections, connectMachines } from "../../stack/connections";
 import { planDeclaredWork } from "../../stack/declaredWork";
 import { ExcerptStack } from "../../stack/excerptStack";
@@ -32,6 +34,8 @@ export interface OpenSite extends ValidSite {
     readonly declared: SitePlan;
     /** The site's part of the state when it was opened; none if that cannot be read. Secrets may be encrypted. */
     readonly resources: readonly RecordedResource[];
+    /** The steps that a run has begun and not ended. @default - none */
+    readonly pending?: readonly PendingOperation[] | undefined;
     readonly state: ExcerptStack;
 }
 
@@ -60,7 +64,7 @@ export async function openSite(options: OpenOptions, query?: string): Promise<Op
 
     const exported = state.exportState();
     // Most of a site of registered hosts is right without the state. Whatever needs more reports why it cannot be read.
-    const resources = (await exported.catch(() => undefined))?.resources ?? [];
+    const { resources = [], pending } = (await exported.catch(() => undefined)) ?? {};
     const isWanted = query === undefined ? undefined : mayMeanHost(query);
     const valid = requirePlan(keepDeployed(location, resources), { resources, isWanted });
     if (valid.plan.openstack !== undefined) await exported;
@@ -69,7 +73,14 @@ export async function openSite(options: OpenOptions, query?: string): Promise<Op
             `the addresses of the masters are unknown: the stack ${location.stack} has no state with their ports\n  fix: run pulumi-mesos up first; if the site already runs, check the backend, or see docs/runbooks/rescue.md`,
         );
     const declared = connectMachines(valid.plan, resources);
-    return { ...valid, declared, plan: keepMembers(declared, listMembers(declared, resources)), resources, state };
+    return {
+        ...valid,
+        declared,
+        plan: keepMembers(declared, listMembers(declared, resources)),
+        resources,
+        pending,
+        state,
+    };
 }
 
 /** The hosts that exist now, also those without a service, ready for SSH. */
@@ -122,22 +133,19 @@ export async function connectServers(open: OpenSite): Promise<SiteServers> {
     const { site, state } = open;
     // First, because the engine may still be decrypting.
     const work = planDeclaredWork(open, site, open.declared);
-    const { plan, operator, agentsShareLogin, authorities, ...record } = await readStackSecrets(open.plan, state);
+    const secrets = await readStackSecrets(open.plan, state);
+    const plan = withDeployedSchedulers(secrets.plan, open.resources);
     const marathon = site.marathon && schedulerServer("marathon", site, plan);
     const metronome = site.metronome && schedulerServer("metronome", site, plan);
     const logins = [marathon, metronome].flatMap((server) => server?.passwordSecret ?? []);
-    const passwords = await readPasswords(open, logins, new Map(Object.entries(record.passwords ?? {})));
-    const pageAuthorities = plan.pages && authorities;
-    const access = {
-        plan,
-        site,
-        work,
-        operator,
-        agentsShareLogin,
-        passwords,
-        authorities,
-        pageAuthorities,
-        ssh: openSsh,
-    };
+    const passwords = await readPasswords(open, logins, new Map(Object.entries(secrets.passwords ?? {})));
+    const pageAuthorities = plan.pages && secrets.authorities;
+    const access = { ...secrets, plan, site, work, passwords, pageAuthorities, ssh: openSsh };
     return new SiteServers(access, { marathon, metronome });
+}
+
+/** For `status` and `why`, which also ask the site's cloud. */
+export function connectForQuestions(open: OpenSite): Promise<SiteServers> {
+    if (open.plan.openstack !== undefined) Object.assign(process.env, prepareCloudVariables(open, "preview"));
+    return connectServers(open);
 }

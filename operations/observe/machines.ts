@@ -54,19 +54,18 @@ function stateOf(server: Server | undefined): MachineState {
 /**
  * Leaves out the hosts whose cloud cannot be asked: queries need no credentials for it.
  *
- * @param readState the site's part; called only if one of the hosts is a virtual machine
+ * @param resources the site's part of the state
  */
 export async function readMachineStates(
     plan: SitePlan,
     hosts: ReadonlySet<string>,
-    readState: () => Promise<readonly RecordedResource[]>,
+    resources: readonly RecordedResource[],
     connect: (cloud: CloudRef) => Pick<OpenStack, "getProject" | "listServers" | "getServer"> = (cloud) =>
         new HttpOpenStack(cloud),
 ): Promise<MachineStates> {
     const instances = plan.instances.filter(({ host }) => hosts.has(host));
     const states = new Map<string, MachineState>();
     if (instances.length === 0) return states;
-    const resources = await readState().catch(() => []);
     const recorded = readMachines(resources);
     const readProject = async (project: ProjectPlan): Promise<void> => {
         const own = instances.filter((instance) => instance.project === project.name && recorded.has(instance.host));

@@ -1,7 +1,6 @@
 /** The connections to a site's servers, and what they know by name. */
 import type { Credential } from "../../clients/credential";
 import type { Endpoint } from "../../clients/http/group";
-import { askBalancers, type BalancerAnswer } from "../../clients/marathon/serving";
 import { MarathonClient } from "../../clients/marathon/client";
 import { type AgentAddress, AgentClient } from "../../clients/mesos/agent";
 import { MAX_AGENTS_OF_SMALL_SITE } from "../../clients/mesos/agentTasks";
@@ -18,6 +17,7 @@ import { listAgents } from "../../site/plan/services";
 import type { NamedAgent, SchedulerPlan, ServerPlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { hasPlaceholder } from "../../site/unknownValues";
+import { Snapshot } from "./snapshot";
 
 export interface SiteAccess {
     /** With the certificates of the site's own authority filled in. */
@@ -26,6 +26,8 @@ export interface SiteAccess {
     /** Undefined when a definition of the stack has errors. */
     readonly work: WorkPlan | undefined;
     readonly operator: Credential | undefined;
+    /** For masters that an unfinished `up` has not reached. @default - none */
+    readonly previousOperator?: Credential | undefined;
     /** Some agents still have the masters' password. @default false */
     readonly agentsShareLogin?: boolean | undefined;
     /** Passwords of Marathon's and Metronome's APIs by the names of their secrets. */
@@ -61,6 +63,8 @@ export class SiteServers {
     public readonly masters: HttpMesosClient;
     /** The declared ones, by host. */
     public readonly agents: ReadonlyMap<string, NamedAgent>;
+    /** For questions. It never changes, so a verb that waits for something asks the clients. */
+    public readonly snapshot: Snapshot;
 
     public constructor(
         public readonly access: SiteAccess,
@@ -70,14 +74,27 @@ export class SiteServers {
         },
         timeouts = defaultTimeouts,
     ) {
-        const { plan, operator } = access;
+        const { site, plan, operator, previousOperator } = access;
         const { endpoints, members, tls } = plan.masters;
-        this.masters = new HttpMesosClient(endpoints, operator, { route: routeTo(access, members), tls });
+        this.masters = new HttpMesosClient(endpoints, operator, {
+            route: routeTo(access, members),
+            tls,
+            previousOperator,
+        });
         this.agents = new Map(listAgents(plan).map((agent) => [agent.host, agent]));
         this.marathon =
             servers.marathon && new MarathonClient(endpointOf(servers.marathon, "marathon", access), timeouts);
         this.metronome =
             servers.metronome && new MetronomeClient(endpointOf(servers.metronome, "metronome", access), timeouts);
+        const urls = planBalancerAccess(site, plan)?.urls.filter((url) => !hasPlaceholder(url)) ?? [];
+        this.snapshot = new Snapshot({
+            masters: this.masters,
+            marathon: this.marathon,
+            metronome: this.metronome,
+            jobFramework: site.metronome?.frameworkName,
+            balancers: urls.length === 0 ? undefined : { urls, route: routeTo(access, plan.services.loadBalancer) },
+            declaredAgents: [...this.agents.values()],
+        });
     }
 
     /** Whether lists of all tasks are worth avoiding. */
@@ -90,7 +107,7 @@ export class SiteServers {
         return new SiteServers(this.access, this.servers, { ...defaultTimeouts, answerMs: 30_000, failoverMs: 90_000 });
     }
 
-    /** For a verb that reads again and again: without the failures so far, and with the work as it is declared now. */
+    /** For a verb that reads again and again: with a new snapshot, without the failures so far, and with the work as it is declared now. */
     public renew(work: WorkPlan | undefined, timeouts: typeof defaultTimeouts): SiteServers {
         return new SiteServers({ ...this.access, work }, this.servers, timeouts);
     }
@@ -115,18 +132,12 @@ export class SiteServers {
         }
     }
 
-    /** @param app @default - all apps that are not served. @returns none if the site knows no load balancer */
-    public async askBalancers(app?: string): Promise<BalancerAnswer[]> {
-        const { site, plan } = this.access;
-        const urls = planBalancerAccess(site, plan)?.urls.filter((url) => !hasPlaceholder(url)) ?? [];
-        return urls.length === 0
-            ? []
-            : askBalancers({ urls, route: routeTo(this.access, plan.services.loadBalancer) }, app);
-    }
-
     public readMesos(): Promise<MesosState | undefined> {
-        const pools = new Map(Array.from(this.agents.values(), ({ hostname, pool }) => [hostname, pool]));
-        return this.tryRead("Mesos", () => readMesosState(this.masters, (hostname) => pools.get(hostname)));
+        const { masters, snapshot, access } = this;
+        return this.tryRead("Mesos", async () => ({
+            ...(await readMesosState(masters, snapshot.readAgents(), snapshot.readRoles())),
+            region: access.site.domain?.region,
+        }));
     }
 
     /** The tasks that Marathon has started last, the newest first; undefined if Marathon does not answer. */

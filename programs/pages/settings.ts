@@ -86,7 +86,9 @@ export interface FrontPageFile {
         readonly tls?: { readonly mode: MesosTlsMode; readonly caFile: string } | undefined;
     };
     readonly marathon?: SchedulerAccess | undefined;
-    readonly metronome?: (SchedulerAccess & { readonly role: string }) | undefined;
+    readonly metronome?: (SchedulerAccess & { readonly role: string; readonly frameworkName: string }) | undefined;
+    /** URLs of the health ports of the load balancers. @default - the site has none */
+    readonly balancers?: readonly string[] | undefined;
     /** Titles of the schedulers that others run. They are not read: their work may be somebody else's. */
     readonly sharedSchedulers: readonly string[];
     readonly frameworks: readonly { readonly title: string; readonly urls: readonly string[] }[];

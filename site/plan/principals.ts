@@ -13,7 +13,7 @@ export const operatorPrincipal = OPERATOR;
 export const agentPrincipal = "agent";
 /** Used by the exporter. It may read metrics and what roles use, and nothing else. */
 export const monitorPrincipal = "monitor";
-/** Used by the front page. It may read what roles use, and nothing else. */
+/** Used by the front page. It may read what roles use, and the states of the tasks of Metronome's users. */
 export const frontPagePrincipal = "front-page";
 /** Used by Mesos-DNS. It may read the masters' state and nothing else. */
 export const mesosDnsPrincipal = "mesos-dns";
@@ -242,7 +242,14 @@ export function masterAcls(site: SiteConfig, ownFrameworks: readonly DeclaredFra
         addAcl("destroy_volumes", { principals, creator_principals: principals });
     }
     if (hasMonitorPrincipal(site)) addAcl("view_roles", { principals: entities(monitorPrincipal), roles: anybody });
-    if (hasFrontPagePrincipal(site)) addAcl("view_roles", { principals: entities(frontPagePrincipal), roles: anybody });
+    if (hasFrontPagePrincipal(site)) {
+        const principals = entities(frontPagePrincipal);
+        addAcl("view_roles", { principals, roles: anybody });
+        // Only the masters know that a run of a job is on a dead agent.
+        const users = site.metronome?.members && frameworks[site.metronome.principal]?.users;
+        if (users !== undefined)
+            for (const action of taskViews) addAcl(action, { principals, users: entities(...users) });
+    }
     for (const { config, viewsRoles, viewsTasks, furtherUsers } of ownFrameworks) {
         const principals = entities(config.principal);
         if (furtherUsers !== undefined) addAcl("run_tasks", { principals, users: entities(...furtherUsers) });

@@ -344,7 +344,7 @@ test("a host that is down: each verb says so, and its alert is a problem", async
     expect([tasks, logs, journal, ssh].map(({ code }) => code)).toEqual([1, 3, 3, 255]);
     await untilProblems(
         (problems) =>
-            problems.includes("alert AgentsMissing: only 2 of 3") && problems.includes("app /e2e/talker: 0 of 1"),
+            problems.includes("alert AgentsMissing: only 2 of 3") && /this affects .*app \/e2e\/talker/.test(problems),
     );
     expect(await tryVerb("why", "AgentsMissing")).toMatchObject({
         code: 1,

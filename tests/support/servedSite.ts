@@ -7,16 +7,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { askBalancers } from "../../clients/marathon/serving";
 import { MarathonClient } from "../../clients/marathon/client";
+import { HttpMesosClient } from "../../clients/mesos/client";
 import { asObject, asString, type JsonObject, omitUndefined } from "../../common/json";
-import { addServing } from "../../operations/observe/work/serving";
-import { readMarathonStates } from "../../operations/observe/work/states";
+import { Snapshot } from "../../operations/observe/snapshot";
+import { listRivals } from "../../operations/observe/work/definitions";
+import { readMarathonWork } from "../../operations/observe/work/states";
 import { type LoadBalancerFile, reportSocketOf } from "../../programs/discovery/settings";
 import { Connections } from "../../provider/resources/connections";
 import { marathonDefinitionType } from "../../provider/resources/marathonDefinition";
 import { type CheckResult, type Context, InitError } from "../../provider/resources/resource";
 import type { Properties } from "../../provider/wire";
 import { findAddressPeers } from "../../site/services/discovery/balancerAccess";
-import type { SiteConfig } from "../../site/schema";
 import { FakeMarathon } from "../fakes/marathon";
 import { program, spawnHaproxy } from "../processes/programs/discovery/realHaproxy";
 import { isListening, reservePort } from "./ports";
@@ -238,15 +239,13 @@ export class AppStack {
 
     /** @returns what `status` says about each app */
     public async status(): Promise<Record<string, { readonly state: string; readonly text: string }>> {
-        const { apps } = await readMarathonStates(
-            new MarathonClient({ urls: [this.site.marathonUrl] }),
-            Promise.resolve(undefined),
-        );
-        const own = [...apps]
-            .filter(([name]) => this.state.has(name))
-            .map(([name, state]) => ({ kind: "app", name, ...state }));
-        const answers = await askBalancers({ urls: this.site.balancerUrls });
-        const items = addServing(own, answers, { site: {} as SiteConfig, work: undefined });
+        const snapshot = new Snapshot({
+            masters: new HttpMesosClient([], undefined, {}),
+            marathon: new MarathonClient({ urls: [this.site.marathonUrl] }),
+            balancers: { urls: this.site.balancerUrls },
+        });
+        const own = (await readMarathonWork(snapshot)).filter(({ name }) => this.state.has(name));
+        const items = [...own, ...listRivals(own, await snapshot.readBalancers())];
         return Object.fromEntries(items.map(({ name, state, text }) => [name, { state, text }]));
     }
 }

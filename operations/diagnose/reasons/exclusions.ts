@@ -50,7 +50,7 @@ function explainExclusion({ kind, detail }: Exclusion, hostnames: readonly strin
         case "region":
             return {
                 code: "region",
-                text: `${names} ${are} in another region than Marathon.`,
+                text: `${names} ${are} in another region than the masters.`,
                 fix: "add a constraint on `@region`",
             };
     }

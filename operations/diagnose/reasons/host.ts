@@ -53,6 +53,25 @@ function explainFacts({ spec, status, units }: ServiceFacts): Reason {
     return status.state === "drained" ? explainDrained(spec, status) : explainService(spec, status, units);
 }
 
+/** A dead host is one reason, however many services it has. */
+function explainBroken(host: string, broken: readonly ServiceFacts[]): Reason[] {
+    const reasons = broken.map(explainFacts);
+    const [first] = reasons;
+    const isDead =
+        broken.every(({ status }) => status.state !== "unknown") && reasons.every(({ code }) => code === "host");
+    if (first === undefined || reasons.length === 1 || !isDead) return reasons;
+    const titles = broken.map(({ status }) => status.what).join(", ");
+    const awaited = broken.flatMap(({ status }) => (status.isAwaited ? `Its agent is down: ${status.trouble}.` : []));
+    return [
+        {
+            ...first,
+            text: [`Nothing on ${host} answers: ${titles}.`, "The host does not accept SSH either.", ...awaited].join(
+                " ",
+            ),
+        },
+    ];
+}
+
 /**
  * Explains the services that a host of the site runs.
  * @param services all of them, in the order in which they depend on each other
@@ -69,7 +88,7 @@ export function explainHost(
     const broken = services.filter(({ status }) => !isInOrder(status));
     const reasons = [
         ...(mesos === undefined ? [] : findMaintenance(hostname, mesos, nowMs)),
-        ...broken.map(explainFacts),
+        ...explainBroken(host, broken),
     ];
     const isUnknown = broken.length > 0 && broken.every(({ status }) => status.state === "unknown");
     const titles = services.map(({ status }) => `${status.what} ${status.state}`).join(", ");

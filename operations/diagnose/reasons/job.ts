@@ -4,7 +4,7 @@ import type { MesosState } from "../../../clients/mesos/state";
 import type { FinishedRun, JobRun, LiveJob } from "../../../clients/metronome/answers";
 import { formatCount } from "../../../common/wording";
 import { formatMoment } from "../../observe/amounts";
-import type { LostRuns } from "../../observe/work/losses";
+import type { LostRuns } from "../../observe/snapshot";
 import { adviseCancel, explainLostRuns, isOverdue } from "../../observe/work/states";
 import { type Answer, makeAnswer, type Reason } from "../answer";
 import { stateOfTask } from "./app";

@@ -54,7 +54,7 @@ const isInMaintenance = ({ isDown, startMs, endMs }: MaintenanceState, nowMs: nu
 function explainExclusion(
     { demand, placedOn }: Waiting,
     agent: AgentState,
-    { agents, maintenance }: MesosState,
+    { agents, maintenance, region }: MesosState,
     nowMs: number,
 ): Exclusion | undefined {
     const { hostname, trouble, free } = agent;
@@ -62,11 +62,16 @@ function explainExclusion(
     if (maintenance.some((machine) => machine.hostname === hostname && isInMaintenance(machine, nowMs)))
         return { kind: "maintenance", detail: "" };
     const placed = placedOn.flatMap((host) => agents.find((other) => other.hostname === host)?.free ?? []);
+    const isRemote = region !== undefined && (free.region ?? region) !== region;
     // Where the policy for agents with GPUs is unknown, Marathon's refusals tell.
-    const found = findExclusion({ ...demand, usesGpuAgents: demand.usesGpuAgents ?? true }, free, placed);
+    const found = findExclusion(
+        { ...demand, usesGpuAgents: demand.usesGpuAgents ?? true },
+        { ...free, isRemote },
+        placed,
+    );
     if (found?.kind === "constraint") return { kind: "constraint", detail: formatConstraint(found.constraint) };
     if (found?.kind === "role") return { kind: "role", detail: [...rolesOf(demand)].join(" or ") };
-    return found?.kind === "gpuAgent" ? { kind: "gpuAgent", detail: "" } : undefined;
+    return found?.kind === "gpuAgent" || found?.kind === "region" ? { kind: found.kind, detail: "" } : undefined;
 }
 
 /** The most telling of the reasons for which Marathon refused an offer, apart from missing resources. */

@@ -64,7 +64,18 @@ export function explainService({ host, service }: HostSpec, status: ServiceStatu
             fix: `mount ${mounts} on ${host}; then \`up --refresh\` starts it again (docs/runbooks/power-cut.md)`,
         };
     const bad = report.units.filter(isBroken);
-    const errors = bad.some(({ active }) => active !== "inactive") ? (report.errors ?? []) : [];
+    // A server may stay active while it fails again and again.
+    const isStopped = bad.length > 0 && bad.every(({ active }) => active === "inactive");
+    const errors = isStopped ? [] : dropRepeatedLines(report.errors ?? []);
+    const { fullDisks = [] } = report;
+    const noSpace = errors.filter((line) => line.includes("No space left on device"));
+    if (fullDisks.length > 0 || noSpace.length > 0)
+        return {
+            code: "disk",
+            text: `${trouble} ${fullDisks.length > 0 ? `No space is left on ${fullDisks.join(" and ")}` : "It has run out of disk space"}.`,
+            evidence: noSpace.length > 0 ? noSpace : dropRepeatedLines([...errors, ...report.log]),
+            fix: `free some space on ${host}; if it does not recover by itself, \`up --refresh\` starts it again`,
+        };
     const isDamaged = service.kind === "zookeeper" && errors.some((line) => DAMAGED_DATA.test(line));
     const shown = bad.length > 0 ? bad : report.units;
     return {

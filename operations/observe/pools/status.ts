@@ -91,7 +91,7 @@ export function describePool(pool: PoolStatus): { readonly name: string; readonl
  */
 export async function readAutoscalerStatus(
     plan: SitePlan,
-    readMembers: () => Promise<ReadonlySet<string>>,
+    members: ReadonlySet<string>,
 ): Promise<AutoscalerStatus | undefined> {
     const pools = listElasticPools(plan);
     const [autoscaler] = plan.services.autoscaler;
@@ -102,6 +102,5 @@ export async function readAutoscalerStatus(
         troubles: [`does not answer, so pools keep their size: ${firstLine(error)}`],
     }));
     if (status.pools.length > 0) return status;
-    const members = await readMembers();
     return { ...status, pools: pools.map((pool) => summarizePool(pool, members)) };
 }

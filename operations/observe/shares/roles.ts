@@ -1,5 +1,4 @@
 /** Reads the roles' shares from the masters and the schedulers. */
-import { readRoles } from "../../../clients/mesos/state";
 import { findWaitingInstances, findWaitingRuns, type Waiting } from "../../../programs/sharing/waiting";
 import { schedulerRole } from "../../../site/plan/schedulers";
 import { listNeeds } from "../../../site/workloads/workload";
@@ -9,23 +8,18 @@ import { listRoleShares, type SiteShares } from "./roleShares";
 import { readTaskQueue } from "./taskQueues";
 
 /** @returns undefined if the masters do not answer */
-export async function readShares({
-    masters,
-    marathon,
-    metronome,
-    access: { site, plan },
-}: SiteServers): Promise<SiteShares | undefined> {
+export async function readShares({ snapshot, access: { site, plan } }: SiteServers): Promise<SiteShares | undefined> {
     const jobRole = site.metronome === undefined ? "*" : schedulerRole(site, site.metronome);
     const unread: string[] = [];
     const noteSilence = (title: string): Waiting[] => {
         unread.push(title);
         return [];
     };
-    const [roles, own, apps = [], runs = [], ...queued] = await Promise.all([
-        readRoles(masters).catch(() => undefined),
+    const [roles, own, apps, runs, ...queued] = await Promise.all([
+        snapshot.readRoles().catch(() => undefined),
         readFrameworkShares(plan),
-        marathon?.readQueue().then(findWaitingInstances, () => noteSilence("Marathon")),
-        metronome?.listJobsWithRuns().then(
+        snapshot.readQueue().then(findWaitingInstances, () => noteSilence("Marathon")),
+        snapshot.readJobs().then(
             (jobs) => findWaitingRuns(jobs, jobRole),
             () => noteSilence("Metronome"),
         ),

@@ -5,11 +5,7 @@ import { findDockerFault } from "../../../provider/host/dockerDaemon";
 import type { HostSpec } from "../../../site/plan/types";
 import { SAMPLE_SIZE } from "../sweep";
 import { DOCKER, type ServiceStatus } from "./model";
-
-export interface ReportedService {
-    readonly spec: HostSpec;
-    readonly service: ServiceStatus;
-}
+import type { ReportedService } from "./serviceStatus";
 
 /** Other agents get no tasks anyway. */
 export const reliesOnDocker = ({ spec, service }: ReportedService): boolean =>

@@ -6,6 +6,7 @@ import { groupBy } from "../../../common/groupBy";
 import { formatNames } from "../../../common/wording";
 import { visitFormer } from "../../../provider/host/formerServices";
 import { type FormerService, readFormerServices } from "../../../site/deployed/formerServices";
+import type { Problem } from "../problem";
 
 export interface FormerHost {
     readonly host: string;
@@ -46,10 +47,14 @@ export async function readFormerHosts(
     return (await Promise.all(Array.from(hosts, (services) => limit.run(() => readHost(ssh, services))))).flat();
 }
 
-export const formerHostProblems = (hosts: readonly FormerHost[] = []): string[] =>
-    hosts.flatMap(({ host, address, services, answers, isAbandoned }) => {
-        if (!answers) return [];
-        return isAbandoned
-            ? `the former ${host} at ${address} was given up in a restore, but runs ${formatNames(services)} again; switch it off`
-            : `${host} has returned with ${formatNames(services)}, which the site has given up there; run up to remove that`;
-    });
+export const formerHostProblems = (hosts: readonly FormerHost[] = []): Problem[] =>
+    hosts
+        .filter(({ answers }) => answers)
+        .map(({ host, address, services, isAbandoned }) => ({
+            code: "former",
+            text: isAbandoned
+                ? `the former ${host} at ${address} was given up in a restore, but runs ${formatNames(services)} again`
+                : `${host} has returned with ${formatNames(services)}, which the site has given up there`,
+            fix: isAbandoned ? "switch it off" : "run up to remove that",
+            hosts: [host],
+        }));

@@ -3,13 +3,14 @@ import type { DiscoveryReport } from "../../../clients/discoveryReport";
 import type { CertificateValidity } from "../../../clients/x509/validity";
 import { serviceKinds } from "../../../site/serviceKinds";
 import type { ServicePage } from "../../../site/workloads/workload";
-import type { WorkIds } from "../../../stack/declaredWork";
+import type { Problem } from "../problem";
+import type { UndeclaredWork } from "../work/definitions";
 import type { FormerHost } from "./formerHosts";
 import type { BackupStatus } from "../../backup/status";
 import type { MachineState } from "../machines";
 import type { AutoscalerStatus } from "../pools/status";
 import type { SiteShares } from "../shares/roleShares";
-import type { WorkItem } from "../work/item";
+import type { ShownItem } from "../work/item";
 
 export type State = "leader" | "follower" | "serving" | "active" | "drained" | "inactive" | "down" | "unknown";
 
@@ -90,15 +91,7 @@ export const expiryAt = ({ from, until }: CertificateValidity, now: number) => (
     lifeDays: Math.round((until.getTime() - from.getTime()) / dayMs),
 });
 
-/** What Marathon and Metronome have besides the site's own work. It is not a problem: people may start work by hand. */
-export interface UndeclaredWork extends WorkIds {
-    /** The `existing` servers, which others may use too. */
-    readonly shared: readonly ("marathon" | "metronome")[];
-    /** Why the lists may be incomplete. */
-    readonly unchecked: readonly string[];
-}
-
-export interface WorkStatus extends Omit<WorkItem, "causes" | "project"> {
+export interface WorkStatus extends ShownItem {
     /** Of an app or pod. @default - none is known */
     readonly restarts?: Restarts;
 }
@@ -120,6 +113,8 @@ export interface SiteStatus {
     readonly shares?: SiteShares;
     /** Hosts that an `up` has not reached with its changes. Undefined when the state could not be read. */
     readonly pending?: readonly string[];
+    /** What an `up` that has not ended was changing. @default - none is known */
+    readonly unfinished?: readonly string[];
     /** By host, the names of the keys that were removed from `ssh.authorizedKeys`, but still work there. @default - none */
     readonly stillAdmitted?: Readonly<Record<string, readonly string[]>>;
     /** Hosts with services that the site has given up. @default - the state was not read */
@@ -137,9 +132,14 @@ export interface SiteStatus {
     readonly undeclared?: UndeclaredWork;
     /** Undefined when drift was not checked. */
     readonly drift: readonly string[] | undefined;
-    /** Sentences, worst first; empty when the site is healthy. */
+    /** Worst first; empty when the site is healthy. */
+    readonly problemDetails: readonly Problem[];
+    /** The same as sentences. */
     readonly problems: readonly string[];
 }
+
+/** What was read, before it is judged. */
+export type Findings = Omit<SiteStatus, "problems" | "problemDetails">;
 
 export interface ServiceOnHost {
     readonly host: HostStatus;

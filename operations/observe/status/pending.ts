@@ -1,5 +1,6 @@
 /** What an `up` has left undone, from the stack's state. */
-import type { RecordedResource } from "../../../clients/pulumiState";
+import type { PendingOperation, RecordedResource } from "../../../clients/pulumiState";
+import { nameOf } from "../../../clients/pulumiUrn";
 import { findPendingReason, stepVariables } from "../../../clients/setup/step";
 import { asObject, asString } from "../../../common/json";
 import { sortNames } from "../../../common/wording";
@@ -25,4 +26,15 @@ export function listStillAdmitted(resources: readonly RecordedResource[], cluste
         .filter(({ type, inputs }) => type === "mesos:index:AuthorizedKeys" && inputs?.["cluster"] === cluster)
         .flatMap(({ outputs }) => Object.entries(readStillAdmitted(asObject(outputs))));
     return entries.length === 0 ? undefined : Object.fromEntries(entries);
+}
+
+/**
+ * Only updates count. The autoscaler creates and deletes all day, and a service that a run has not finished creating is reported as down.
+ *
+ * @param isRenewing the operator's credential is newer than the record of the last complete `up`
+ */
+export function listUnfinished(pending: readonly PendingOperation[], isRenewing: boolean): string[] | undefined {
+    const updates = pending.filter(({ type }) => type === "updating").map(({ resource }) => nameOf(resource.urn));
+    const all = [...(isRenewing ? ["the site's secrets"] : []), ...sortNames(updates)];
+    return all.length === 0 ? undefined : all;
 }

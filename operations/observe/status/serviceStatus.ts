@@ -1,20 +1,19 @@
 /** The state of single services, from their endpoints. Every request has a time limit, because a dead host does not answer at all. */
-import type { Credential } from "../../../clients/credential";
 import { type DiscoveryReport, readDiscoveryReport } from "../../../clients/discoveryReport";
-import { readAgentList, type RegisteredAgent } from "../../../clients/mesos/agentList";
+import type { RegisteredAgent } from "../../../clients/mesos/agentList";
 import { askForLeader, isOutsideQuorum } from "../../../clients/mesos/masterHealth";
 import { type MesosResponse, requestMesos } from "../../../clients/mesos/request";
 import { requestText } from "../../../clients/http/request";
 import { probeClient } from "../../../clients/probe";
 import { schedulerClient } from "../../../clients/schedulerHealth";
 import { testReach } from "../../../clients/ssh/reach";
-import type { MesosTls } from "../../../clients/tls";
 import { zookeeperClient } from "../../../clients/zookeeper/client";
 import { groupBy } from "../../../common/groupBy";
 import type { HostSpec } from "../../../site/plan/types";
 import { serviceKinds, servicePort, toProbed } from "../../../site/serviceKinds";
 import { hasPlaceholder } from "../../../site/unknownValues";
 import { formatDuration } from "../../../common/wording";
+import type { SiteAccess, SiteServers } from "../servers";
 import { SAMPLE_SIZE, sweepHosts } from "../sweep";
 import type { Load, ServiceStatus } from "./model";
 import { readRecovery, type Recovery } from "./recovery";
@@ -23,12 +22,22 @@ const LOGIN_SILENCE_MS = 3000;
 
 const timeoutMs = 3000;
 
-export interface LeadingMaster {
-    readonly agents: readonly RegisteredAgent[];
+/** What the leading master knows of the agents. */
+export interface Registrations {
+    /** By their host names. */
+    readonly agents: ReadonlyMap<string, readonly RegisteredAgent[]>;
     /** @default - it waits for no agent */
-    readonly recovery?: Recovery;
-    /** From `/metrics/snapshot`. */
-    readonly metrics: Readonly<Record<string, number>>;
+    readonly recovery?: Recovery | undefined;
+}
+
+async function readRegistrations({ snapshot, masters }: SiteServers): Promise<Registrations | undefined> {
+    const list = await snapshot.readAgents().catch(() => undefined);
+    return (
+        list && {
+            agents: groupBy(list.agents, ({ hostname }) => hostname),
+            recovery: await readRecovery(list, masters),
+        }
+    );
 }
 
 const loadOf = ({ load: { used, total } }: RegisteredAgent): Load => ({
@@ -36,21 +45,13 @@ const loadOf = ({ load: { used, total } }: RegisteredAgent): Load => ({
     memMiB: { used: used.memMiB, total: total.memMiB },
 });
 
-const agentsByName = new WeakMap<LeadingMaster, ReadonlyMap<string, readonly RegisteredAgent[]>>();
-
-function findRegistered(leader: LeadingMaster, hostname: string): readonly RegisteredAgent[] {
-    const byName = agentsByName.get(leader) ?? groupBy(leader.agents, (agent) => agent.hostname);
-    agentsByName.set(leader, byName);
-    return byName.get(hostname) ?? [];
-}
-
 /** @param leader undefined when no leading master answered */
-export function agentStatus({ host, service }: HostSpec, leader: LeadingMaster | undefined): ServiceStatus {
+export function agentStatus({ host, service }: HostSpec, leader: Registrations | undefined): ServiceStatus {
     if (service.kind !== "mesosAgent") throw new Error(`${host} is not an agent`);
     const { pool, hostname, port } = service;
     const agent = { what: serviceKinds().mesosAgent.title, pool };
     if (leader === undefined) return { ...agent, state: "unknown", trouble: "no leading master answers" };
-    const matches = findRegistered(leader, hostname).filter((one) => one.port === port);
+    const matches = (leader.agents.get(hostname) ?? []).filter((one) => one.port === port);
     const registered = matches.find(({ isActive }) => isActive) ?? matches[0];
     if (registered === undefined)
         return leader.recovery?.hostnames.has(hostname)
@@ -90,28 +91,28 @@ export const doubtSilence = (status: ServiceStatus): ServiceStatus =>
 
 interface MasterReading {
     readonly status: ServiceStatus;
-    readonly leader?: LeadingMaster;
+    /** From `/metrics/snapshot` of the leader. */
+    readonly metrics?: Readonly<Record<string, number>>;
     readonly knowsNoLeader?: boolean;
 }
 
-export const masterStatus = (reading: MasterReading, leader: LeadingMaster | undefined): ServiceStatus =>
-    isOutsideQuorum(reading, leader !== undefined)
+const masterStatus = (reading: MasterReading, hasLeader: boolean): ServiceStatus =>
+    isOutsideQuorum(reading, hasLeader)
         ? { ...reading.status, state: "down", trouble: "it has not found the leader; check that it reaches ZooKeeper" }
         : reading.status;
 
-export async function readMaster(
-    spec: HostSpec,
-    operator: Credential | undefined,
-    tls: MesosTls | undefined,
-): Promise<MasterReading> {
+async function readMaster(spec: HostSpec, { plan, operator, previousOperator }: SiteAccess): Promise<MasterReading> {
     const { host, service, connection } = spec;
     if (service.kind !== "mesosMaster") throw new Error(`${host} is not a master`);
-    const ask = (path: string): Promise<MesosResponse> =>
-        requestMesos(
+    const ask = async (path: string, credential = operator): Promise<MesosResponse> => {
+        const response = await requestMesos(
             { address: connection.address, port: service.port },
-            { path, credential: operator, mayTakeLong: path !== "/version" },
-            { route: connection, tls, answerMs: timeoutMs },
+            { path, credential, mayTakeLong: path !== "/version" },
+            { route: connection, tls: plan.masters.tls, answerMs: timeoutMs },
         );
+        const mayBeBehind = response.status === 401 && previousOperator !== undefined && credential === operator;
+        return mayBeBehind ? ask(path, previousOperator) : response;
+    };
     const what = serviceKinds().mesosMaster.title;
     if (hasPlaceholder(connection.address)) return { status: describeUncreated(what) };
     try {
@@ -128,17 +129,7 @@ export async function readMaster(
                 status: { what, version, state: "follower" },
                 knowsNoLeader: (await askForLeader(ask)) === undefined,
             };
-        const readPath = async (path: string): Promise<unknown> => {
-            const { status, body } = await ask(path);
-            if (status !== 200) throw new Error(`HTTP ${status} for ${path}`);
-            return JSON.parse(body);
-        };
-        // A new leader answers 503 while it reads its registry.
-        const list = await readAgentList({ readPath }).catch(() => undefined);
-        if (list === undefined) return { status: { what, version, state: "leader" } };
-        const { agents } = list;
-        const recovery = await readRecovery(list, { readPath });
-        return { status: { what, version, state: "leader" }, leader: { agents, metrics, recovery } };
+        return { status: { what, version, state: "leader" }, metrics };
     } catch (error) {
         return { status: await explainSilence(spec, (error as Error).message) };
     }
@@ -163,7 +154,7 @@ async function readLoginProxy(spec: HostSpec, port: number, explain: typeof expl
 }
 
 /** The state of a service that reports it itself: any but masters and agents. */
-export async function readService(spec: HostSpec, explain = explainSilence): Promise<ServiceStatus> {
+async function readService(spec: HostSpec, explain: typeof explainSilence): Promise<ServiceStatus> {
     const { host, service, connection } = spec;
     const { address } = connection;
     const what = serviceKinds()[service.kind].title;
@@ -204,7 +195,7 @@ export async function readService(spec: HostSpec, explain = explainSilence): Pro
 }
 
 /** Like {@link readService}, for all services of one kind. Every host may have one. */
-export async function readServices(specs: readonly [HostSpec, ...HostSpec[]]): Promise<[HostSpec, ServiceStatus][]> {
+async function readKind(specs: readonly [HostSpec, ...HostSpec[]]): Promise<[HostSpec, ServiceStatus][]> {
     const what = serviceKinds()[specs[0].service.kind].title;
     let failures = 0;
     // Behind a bastion, each explanation takes two logins.
@@ -218,4 +209,30 @@ export async function readServices(specs: readonly [HostSpec, ...HostSpec[]]): P
     );
     const trouble = `not asked, because a sample of ${found.size} could not be reached`;
     return specs.map((spec) => [spec, found.get(spec) ?? { what, state: "unknown", trouble, reach: "blocked" }]);
+}
+
+export interface ReportedService {
+    readonly spec: HostSpec;
+    readonly service: ServiceStatus;
+}
+
+/** Asks all kinds of services side by side. `metrics` are those of the leading master, if it is among them. */
+export async function readServices(
+    servers: SiteServers,
+    specs: readonly HostSpec[],
+): Promise<{ readonly services: ReportedService[] } & Pick<MasterReading, "metrics">> {
+    const kinds = new Map(groupBy(specs, ({ service }) => service.kind));
+    const masterSpecs = kinds.get("mesosMaster") ?? [];
+    const needsLeader = [kinds.delete("mesosMaster"), kinds.delete("mesosAgent")].includes(true);
+    const [masters, leader, ...others] = await Promise.all([
+        Promise.all(masterSpecs.map(async (spec) => ({ spec, ...(await readMaster(spec, servers.access)) }))),
+        needsLeader ? readRegistrations(servers) : undefined,
+        ...Array.from(kinds.values(), readKind),
+    ]);
+    const found = new Map(others.flat());
+    for (const master of masters) found.set(master.spec, masterStatus(master, leader !== undefined));
+    return {
+        services: specs.map((spec) => ({ spec, service: found.get(spec) ?? agentStatus(spec, leader) })),
+        metrics: leader && masters.find(({ metrics }) => metrics !== undefined)?.metrics,
+    };
 }

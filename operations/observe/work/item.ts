@@ -15,3 +15,10 @@ export const isDefinition = ({ kind }: Pick<WorkItem, "kind">): boolean => ["app
 /** The name with which `why` finds exactly this item: `/shop/web`, `production/pilot`. */
 export const fullNameOf = (item: Pick<WorkItem, "kind" | "name">): string =>
     isDefinition(item) ? item.name : `${item.kind}/${item.name}`;
+
+/** Causes are left to `why`: they quote the output of tasks, which not every reader of a status may see. */
+export type ShownItem = Omit<WorkItem, "causes" | "project">;
+
+export function hideCauses({ kind, name, state, text, problem, progress, lostOn }: WorkItem): ShownItem {
+    return { kind, name, state, text, problem, progress, lostOn };
+}

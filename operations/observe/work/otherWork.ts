@@ -1,7 +1,6 @@
 /** The work that Marathon and Metronome do not know: orphans, what workloads report, quotas, and alerts. */
 import { HttpGroup } from "../../../clients/http/group";
 import { toSecureUrl } from "../../../clients/http/request";
-import { readRoles } from "../../../clients/mesos/state";
 import { firstLine } from "../../../common/errors";
 import { groupBy } from "../../../common/groupBy";
 import { isObject, type JsonObject } from "../../../common/json";
@@ -13,7 +12,6 @@ import { listReportedWork } from "../../../site/workloads/workload";
 import type { SiteServers } from "../servers";
 import { describeAlerts } from "./alerts";
 import type { WorkItem } from "./item";
-import { Connections } from "./losses";
 import { readOrphans } from "./orphans";
 import { listQuotas } from "./quotas";
 
@@ -43,29 +41,26 @@ async function readPage(
     }
 }
 
-const describeSilence = (host: string, reason: string): WorkState => ({
-    state: "unknown",
-    text: reason,
-    causes: [{ text: `Its server runs on ${host}.`, fix: `\`pulumi-mesos why ${host}\` shows the state of the host` }],
-});
+/** If the masters do not answer either, the fault is more likely on the way to the site. */
+async function isDown({ access: { plan, ssh }, agents, snapshot }: SiteServers, host: string): Promise<boolean> {
+    const findDown = await snapshot.readDown();
+    const hostname = agents.get(host)?.hostname;
+    if (hostname !== undefined) return findDown?.(hostname) !== undefined;
+    const spec = listServices(plan).find((one) => one.host === host);
+    return findDown !== undefined && spec !== undefined && (await findUnreachable(ssh, spec)) !== undefined;
+}
+
+async function explainSilence(servers: SiteServers, host: string, reason: string): Promise<WorkState> {
+    const causes = [
+        { text: `Its server runs on ${host}.`, fix: `\`pulumi-mesos why ${host}\` shows the state of the host` },
+    ];
+    return (await isDown(servers, host))
+        ? { state: "failing", text: `stopped; its host ${host} is down`, causes, lostOn: [host] }
+        : { state: "unknown", text: reason, causes };
+}
 
 async function readReportedWork(servers: SiteServers): Promise<WorkItem[]> {
-    let connections: Promise<Connections | undefined> | undefined;
-    const { site, plan, ssh } = servers.access;
-    /** If the masters do not answer either, the fault is more likely on the way to the site. */
-    const isDown = async (host: string): Promise<boolean> => {
-        const known = await (connections ??= Connections.read(servers));
-        const hostname = servers.agents.get(host)?.hostname;
-        if (hostname !== undefined) return known?.findDown(hostname) !== undefined;
-        const spec = listServices(plan).find((one) => one.host === host);
-        return known !== undefined && spec !== undefined && (await findUnreachable(ssh, spec)) !== undefined;
-    };
-    const explainSilence = async (host: string, reason: string): Promise<WorkState> => {
-        const silence = describeSilence(host, reason);
-        return (await isDown(host))
-            ? { ...silence, state: "failing", text: `stopped; its host ${host} is down` }
-            : silence;
-    };
+    const { site, plan } = servers.access;
     const reported = listReportedWork(site, plan);
     const readGroup = Array.from(
         groupBy(reported, ({ url }) => url),
@@ -73,7 +68,7 @@ async function readReportedWork(servers: SiteServers): Promise<WorkItem[]> {
             const token = servers.access.passwords.get(group[0].tokenSecret ?? "");
             const status = await readPage(servers, group[0].host, url, "status.json", token);
             const readState = async ({ host, describe }: ReportedWork): Promise<WorkState> =>
-                typeof status === "string" ? explainSilence(host, status) : describe(status);
+                typeof status === "string" ? explainSilence(servers, host, status) : describe(status);
             return Promise.all(
                 group.map(async (work) => ({
                     kind: work.kind,
@@ -88,7 +83,7 @@ async function readReportedWork(servers: SiteServers): Promise<WorkItem[]> {
 }
 
 async function readQuotas(servers: SiteServers): Promise<WorkItem[]> {
-    const roles = await servers.tryRead("Mesos", () => readRoles(servers.masters));
+    const roles = await servers.tryRead("Mesos", servers.snapshot.readRoles);
     if (roles === undefined) {
         const text = servers.failures.get("Mesos") ?? "";
         return Object.keys(servers.access.site.quotas).map((name) => ({ kind: "quota", name, state: "unknown", text }));
@@ -109,7 +104,7 @@ async function readAlerts(servers: SiteServers): Promise<WorkItem[]> {
     const read = answers.filter((answer) => typeof answer !== "string");
     const [first] = answers;
     if (read.length > 0 || typeof first !== "string") return describeAlerts(read);
-    return [{ kind: "alert", name: "rules", ...describeSilence(monitors[0]?.host ?? "", first) }];
+    return [{ kind: "alert", name: "rules", ...(await explainSilence(servers, monitors[0]?.host ?? "", first)) }];
 }
 
 /** @param withOrphans finding them takes another list of all agents */

@@ -1,13 +1,14 @@
 /** The states of apps, pods and jobs, from the answers of their servers. */
-import type { LivePod } from "../../../clients/marathon/answers";
-import type { MarathonClient } from "../../../clients/marathon/client";
+import type { LiveApp, LivePod } from "../../../clients/marathon/answers";
+import { findUnserved } from "../../../clients/marathon/serving";
 import { constraintsOf } from "../../../definitions/marathon/constraints";
 import { type AppStatus, summarizeApp, summarizePod } from "../../../clients/marathon/status";
 import type { JobRun, LiveJob } from "../../../clients/metronome/answers";
-import { formatCount, formatNames } from "../../../common/wording";
+import { compareNames, formatCount, formatNames } from "../../../common/wording";
 import type { WorkCause, WorkState } from "../../../site/workloads/work";
 import { formatMoment } from "../amounts";
-import { type FindDown, type LostRuns, NONE_DOWN } from "./losses";
+import type { FindDown, LostRuns, Snapshot } from "../snapshot";
+import type { WorkItem } from "./item";
 
 /** A run that has no task by then is stuck, or does not fit. */
 const MAX_WAIT_MS = 600_000;
@@ -22,7 +23,7 @@ function listHosts({ definition, app, hosts = [] }: AppStatus): string[] {
     return [...hosts, ...lost.flatMap(({ host }) => host ?? []), ...tied];
 }
 
-export function describeInstances(status: AppStatus, findDown: FindDown = NONE_DOWN): WorkState {
+export function describeInstances(status: AppStatus, findDown: FindDown = () => undefined): WorkState {
     const { instances, deployments, app, version, hosts = [] } = status;
     const reached = hosts.filter((host) => findDown(host) === undefined).length;
     const healthy = reached < hosts.length ? Math.min(status.healthy, reached) : status.healthy;
@@ -88,32 +89,38 @@ export function describeJob(job: LiveJob, lostRuns: LostRuns = new Map(), nowMs 
     return { state: runs === 0 ? "ok" : "busy", text: `${text}${active}` };
 }
 
-export type States = ReadonlyMap<string, WorkState>;
+const listStates = <T extends { readonly id: string }>(
+    kind: string,
+    all: readonly T[],
+    describe: (one: T) => WorkState,
+): WorkItem[] =>
+    all.map((one) => ({ kind, name: one.id, ...describe(one) })).sort((a, b) => compareNames(a.name, b.name));
 
-export const byId = <T extends { readonly id: string }>(all: readonly T[], describe: (one: T) => WorkState): States =>
-    new Map(all.map((one) => [one.id, describe(one)]));
-
-export async function readMarathonStates(
-    marathon: MarathonClient,
-    down: Promise<FindDown | undefined>,
-): Promise<{ apps: States; pods: States }> {
-    const [findDown, apps, pods, deployments] = await Promise.all([
-        down,
-        marathon.listApps("tasks", "lastTaskFailure"),
-        marathon.listPods(),
-        marathon.listDeployments(),
+/** All apps and pods. Marathon's view of them is corrected by those of the masters and the load balancers. */
+export async function readMarathonWork(snapshot: Snapshot): Promise<WorkItem[]> {
+    const [findDown, apps, pods, deployments, unserved] = await Promise.all([
+        snapshot.readDown(),
+        snapshot.readApps(),
+        snapshot.readPods(),
+        snapshot.readDeployments(),
+        snapshot.readBalancers().then(findUnserved),
     ]);
+    const describeApp = (app: LiveApp): WorkState => {
+        const found = describeInstances(summarizeApp(app), findDown);
+        const [first] = unserved.get(app.id) ?? [];
+        if (found.state === "failing" || first === undefined) return found;
+        return { ...found, state: "failing", text: `${found.text}, but ${first.text}` };
+    };
     const describePod = (pod: LivePod): WorkState => {
-        const own = deployments.filter(({ affectedPods }) => affectedPods.includes(pod.id));
-        const status = summarizePod(
-            pod,
-            own.map(({ id }) => id),
-            () => true,
-        );
+        const own = deployments.filter(({ affectedPods }) => affectedPods.includes(pod.id)).map(({ id }) => id);
+        const status = summarizePod(pod, own, () => true);
         return describeInstances(status, findDown);
     };
-    return {
-        apps: byId(apps, (app) => describeInstances(summarizeApp(app), findDown)),
-        pods: byId(pods, describePod),
-    };
+    return [...listStates("app", apps, describeApp), ...listStates("pod", pods, describePod)];
+}
+
+export async function readMetronomeWork(snapshot: Snapshot): Promise<WorkItem[]> {
+    const jobs = await snapshot.readJobs();
+    const lostRuns = await snapshot.findLostRuns(jobs);
+    return listStates("job", jobs, (job) => describeJob(job, lostRuns));
 }

@@ -10,6 +10,7 @@ import { enabledUnit, jsonFile, managedDirectory, managedFile, programFile, unit
 import { resolveHosts, resolveMembers } from "../../plan/hosts";
 import { makeHostSpec } from "../../plan/makeHostSpec";
 import { mesosClientTls } from "../../plan/mesosTls";
+import { planBalancerAccess } from "../discovery/balancerAccess";
 import { FRONT_PAGE_USER } from "./schema";
 import { frontPagePrincipal, hasFrontPagePrincipal, mesosCredential } from "../../plan/principals";
 import { schedulerRole } from "../../plan/schedulers";
@@ -17,7 +18,7 @@ import { secretMark } from "../../plan/secrets";
 import { nodeCommand } from "../../plan/systems";
 import type { HostSpec, ManagedFile, SitePlan } from "../../plan/types";
 
-type Sources = Pick<SitePlan, "schedulers" | "workloads">;
+type Sources = Pick<SitePlan, "schedulers" | "workloads" | "services">;
 type FrontPageConfig = NonNullable<SiteConfig["frontPage"]>;
 
 /** Of the unit and its user. */
@@ -40,6 +41,7 @@ function planAccess({ schedulers }: Sources, kind: "marathon" | "metronome"): Sc
 
 function planSettings({ site, hosts, masters }: PlanContext, config: FrontPageConfig, plan: Sources): FrontPageFile {
     const tls = mesosClientTls(site);
+    const marathon = planAccess(plan, "marathon");
     const metronome = planAccess(plan, "metronome");
     return {
         site: site.cluster,
@@ -51,8 +53,14 @@ function planSettings({ site, hosts, masters }: PlanContext, config: FrontPageCo
             credential: hasFrontPagePrincipal(site) ? mesosCredential(frontPagePrincipal) : undefined,
             tls: tls && { mode: tls.mode, caFile: authoritiesPath("mesos") },
         },
-        marathon: planAccess(plan, "marathon"),
-        metronome: metronome && site.metronome && { ...metronome, role: schedulerRole(site, site.metronome) },
+        marathon,
+        metronome: metronome &&
+            site.metronome && {
+                ...metronome,
+                role: schedulerRole(site, site.metronome),
+                frameworkName: site.metronome.frameworkName,
+            },
+        balancers: marathon && planBalancerAccess(site, plan)?.urls,
         sharedSchedulers: (["marathon", "metronome"] as const)
             .filter((kind) => site[kind]?.existing !== undefined)
             .map((kind) => serviceKinds()[kind].title),

@@ -7,7 +7,7 @@ import { explainHost } from "../../../operations/diagnose/reasons/host";
 import { findCause } from "../../../operations/diagnose/reasons/taskEnd";
 import { readDocker, readDockerDaemons } from "../../../operations/observe/status/dockerStatus";
 import type { SiteStatus } from "../../../operations/observe/status/model";
-import { problemsOf } from "../../../operations/observe/status/problems";
+import { addProblems } from "../../../operations/observe/status/problems";
 import type { HostConfigInputs } from "../../../provider/host/config";
 import { buildHostRequest, findDrift, type Observation, requiresRestart } from "../../../provider/host/inspect";
 import { toPython } from "../../../provider/host/library";
@@ -48,7 +48,7 @@ hostTest("python3")("status and why name it", async () => {
     const [docker] = await readDockerDaemons(ssh, [{ spec, service: agent }]);
     const services = [agent, docker?.service];
     const status = { zones: [{ hosts: [{ name: "bm4", services }] }], expiries: [], backups: [] };
-    expect(problemsOf(status as unknown as SiteStatus)).toEqual([`Docker on bm4 is down: ${DOWN}`]);
+    expect(addProblems(status as unknown as SiteStatus).problems).toEqual([`Docker on bm4 is down: ${DOWN}`]);
     const ask = async () => {
         const statuses = [agent, await readDocker(ssh, spec)];
         const facts = statuses.map((one) => ({ spec, status: one }));

@@ -13,7 +13,7 @@ test("the load of an agent", () => {
         resources: { cpus: 1 + 0.118 },
         used_resources: { cpus: 0.1 + 0.2 },
     };
-    const { load } = agentStatus(spec as HostSpec, { agents: liveAgents(agent), metrics: {} });
+    const { load } = agentStatus(spec as HostSpec, { agents: new Map([[agent.hostname, liveAgents(agent)]]) });
     expect(load?.cpus).toEqual({ used: 0.3, total: 1.118 });
 });
 

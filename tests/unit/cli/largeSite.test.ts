@@ -5,20 +5,21 @@ import { makeAnswer } from "../../../operations/diagnose/answer";
 import { explainScheduledJob } from "../../../operations/diagnose/explain";
 import { addCheckFailures, findPodEnd } from "../../../operations/diagnose/sandboxes";
 import { type SiteAccess, SiteServers } from "../../../operations/observe/servers";
-import { readStatus } from "../../../operations/observe/status/readStatus";
+import { Snapshot } from "../../../operations/observe/snapshot";
 import { readRestarts } from "../../../operations/observe/status/restarts";
 import { SAMPLE_SIZE, sweepHosts } from "../../../operations/observe/sweep";
 import { TaskReader } from "../../../operations/observe/tasks/siteTasks";
 import { readTaskList } from "../../../operations/observe/tasks/taskList";
-import { Connections } from "../../../operations/observe/work/losses";
 import { runPython } from "../../../operations/rescue/hosts";
 import type { KeptProgram } from "../../../operations/rescue/manifest";
 import { surveyChanges } from "../../../operations/backup/keepPrograms";
 import type { RescueContext } from "../../../operations/rescue/site";
 import { explainChecks } from "../../../provider/resources/marathonChecks";
 import type { SitePlan } from "../../../site";
+import type { NamedAgent } from "../../../site/plan/types";
 import { AnsweringServer } from "../../fakes/answers";
 import { servicesWith } from "../../fakes/services";
+import { readHostStatus } from "./status/samples";
 
 jest.mock("../../../operations/rescue/hosts", () => ({
     ...jest.requireActual<object>("../../../operations/rescue/hosts"),
@@ -54,7 +55,14 @@ beforeAll(async () => {
         packages: [{ name: "mesos" }],
     });
     plan = {
-        ...{ cluster: "big", zookeeper: { members: [] }, schedulers: [], frameworks: [], workloads: { campaigns: [] } },
+        ...{
+            cluster: "big",
+            instances: [],
+            zookeeper: { members: [] },
+            schedulers: [],
+            frameworks: [],
+            workloads: { campaigns: [] },
+        },
         masters: {
             members: [spec("m1", { kind: "mesosMaster", port: masterPort })],
             endpoints: [{ name: "m1", address, port: masterPort }],
@@ -116,7 +124,7 @@ test("the status asks every host, a limited number at a time", async () => {
         probes.running--;
         return true;
     });
-    const { problems, zones } = await readStatus({ stack: "big", plan, urls: [] });
+    const { problems, zones } = await readHostStatus(plan);
     const states = zones.flatMap(({ hosts }) => hosts).flatMap(({ services }) => services.map(({ state }) => state));
     expect([problems, states.length, new Set(states)]).toEqual([[], 2001, new Set(["leader", "active", "serving"])]);
     expect(probes.peak).toBe(192);
@@ -131,9 +139,9 @@ test.each([
     [50, 50],
     [500, 1],
 ])("the connections of %i of 5,000 agents take %i requests", async (count, requests) => {
-    const agents = new Map(Array.from({ length: 5000 }, (_, index) => [`w${index}`, {}]));
+    const declaredAgents = Array.from({ length: 5000 }, (_, index) => ({ hostname: `w${index}` }) as NamedAgent);
     const ids = Array.from({ length: count }, (_, index) => `S${index}`);
-    await Connections.read({ agents, masters: servers.masters } as unknown as SiteServers, ids);
+    await new Snapshot({ declaredAgents, masters: servers.masters }).readDownAmong(ids);
     expect(master.requests.filter((request) => request.startsWith("/slaves"))).toHaveLength(requests);
 });
 

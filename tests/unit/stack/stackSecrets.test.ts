@@ -48,6 +48,38 @@ test("the engine starts once for the operator's credential and the passwords", a
     expect(readFileSync(join(folder, "calls"), "utf8")).toBe("stack export --show-secrets");
 });
 
+test.each(["old", "new"])(
+    "after an unfinished rotation, Marathon is asked with the %s password that it has",
+    async (password) => {
+        const secured = planOf(changed({ marathon: { members: ["m1"], authentication: true } }));
+        const resource = (name: string, type: string, parts: object) => ({
+            urn: `urn:pulumi:lab::p::t::${name}`,
+            type,
+            ...parts,
+        });
+        const secrets = { "principal-operator": "old", "marathon-http": "old" };
+        const files = {
+            "/etc/marathon/marathon-secrets.env": {
+                content: asSecret(`MARATHON_HTTP_CREDENTIALS=marathon:${password}`),
+            },
+        };
+        const state = printState(
+            resource("secrets", "pulumi-mesos:shared:SiteSecrets", { outputs: { siteRecord: asSecret({ secrets }) } }),
+            ...Object.keys(secrets).map((name) =>
+                resource(name, "mesos:index:GeneratedSecret", { outputs: { value: asSecret("new") } }),
+            ),
+            resource("m1", "mesos:index:HostConfig", {
+                inputs: { host: "m1", service: { kind: "marathon" }, rollout: { tier: "marathon" }, files },
+            }),
+        );
+        expect(await readStackSecrets(secured, openStack(state))).toMatchObject({
+            operator: { secret: "new" },
+            previousOperator: { secret: "old" },
+            passwords: { "marathon-http": password },
+        });
+    },
+);
+
 test.each([
     ["s3cret", true],
     ["its own", false],

@@ -13,14 +13,18 @@ const NOTICE_SEC = 120;
 export async function cutPower(host: string, stopped: readonly string[]): Promise<void> {
     await lab("power-cut", host);
     const cutAt = Date.now();
-    let problems: readonly string[] = [];
+    let problems: SiteStatus["problemDetails"] = [];
     const isNamed = (work: string): boolean =>
-        problems.some((one) => one.startsWith(`${work}: `) && one.includes(host));
+        problems.some(
+            (one) => one.hosts?.includes(host) && one.work?.some(({ kind, name }) => `${kind} ${name}` === work),
+        );
     const probe = async (): Promise<true | undefined> => {
-        ({ problems } = JSON.parse((await tryMesos("status --json")).stdout) as SiteStatus);
+        ({ problemDetails: problems } = JSON.parse((await tryMesos("status --json")).stdout) as SiteStatus);
         return stopped.every(isNamed) || undefined;
     };
-    await eventually("status names the stopped work", probe, { timeoutSec: NOTICE_SEC }, () => problems.join("\n"));
+    await eventually("status names the stopped work", probe, { timeoutSec: NOTICE_SEC }, () =>
+        JSON.stringify(problems),
+    );
     const seconds = Math.round((Date.now() - cutAt) / 1000);
     tell(`status has named the work of ${host} after ${seconds} s`);
     expect(seconds).toBeLessThanOrEqual(NOTICE_SEC);

@@ -26,13 +26,17 @@ beforeAll(async () => {
 afterAll(() => Promise.all([site.stop(), browserProgram && browser.close()]));
 beforeEach(async () => {
     site.reset();
-    const servers = await connectServers(await openSite(site.options));
+    const open = await openSite(site.options);
+    const servers = await connectServers(open);
     const work = [{ kind: "app", name: "/shop/web", state: "failing", text: "0 of 3 instances healthy" }] as const;
     const read = () => Promise.resolve({ ...bigSite(3, true), work });
     served = await startStatusServer({
         stack: "test",
         read,
-        readDetail: createDetailReader(() => servers),
+        readDetail: createDetailReader({
+            open,
+            connect: () => servers.renew(servers.access.work, { answerMs: 5000, failoverMs: 1000, retryMs: 300 }),
+        }),
         port: 0,
         refreshSec: 0.5,
     });

@@ -35,7 +35,10 @@ test("the token arrives, and not in plain text", async () => {
         pageAuthorities: (await bed.authority).certificate,
     };
     const tryRead = () => Promise.resolve(undefined);
-    const work = await readOtherWork({ access, failures: new Map(), tryRead } as unknown as SiteServers, false);
+    const work = await readOtherWork(
+        { access, failures: new Map(), snapshot: {}, tryRead } as unknown as SiteServers,
+        false,
+    );
     expect(work).toMatchObject([{ name: "physics", state: "busy" }]);
     expect(seen).toEqual([[true, true]]);
 });

@@ -1,10 +1,17 @@
-/** Marathon and Metronome still count the work of a dead agent. */
+/** `status`, its page, `why` and the front page on the same broken sites. Marathon and Metronome still count the work of a dead agent. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { startStatusServer } from "../../../../cli/status/serve";
+import { REPORT_PATH } from "../../../../clients/discoveryReport";
+import { html } from "../../../../common/html";
+import { Collector } from "../../../../operations/frontPage/collector";
+import { renderFrontPage } from "../../../../operations/frontPage/page";
+import { formatProblem, type Problem } from "../../../../operations/observe/problem";
+import { FollowedSite } from "../../../../operations/observe/status/followSite";
+import type { SiteStatus } from "../../../../operations/observe/status/model";
 import type { SitePlan } from "../../../../site";
 import { connectSources } from "../../../../operations/frontPage/sources";
-import { connectServers, openSite } from "../../../../operations/observe/connect";
-import { readWork } from "../../../../operations/observe/status/work";
+import { openSite } from "../../../../operations/observe/connect";
 import type { FrontPageFile } from "../../../../programs/pages/settings";
 import { AnsweringServer } from "../../../fakes/answers";
 import { app, slave, task } from "../../operations/diagnose/answers";
@@ -24,15 +31,19 @@ const RUN = "20261125032350wc8t9";
 const STOP = `/v1/jobs/db.nightly/runs/${RUN}/actions/stop`;
 const site = new OnCallProject();
 const metronome = new AnsweringServer({});
+const balancer = new AnsweringServer({});
 
 const run = (verb: string, ...args: string[]) => pulumiMesos(verb, "-s", "test", "-C", site.folder, ...args);
 
 beforeAll(async () => {
-    await site.start({
-        metronome: { existing: { urls: [await metronome.start()] } },
-        apps: ["apps"],
-        jobs: ["jobs"],
-    });
+    await site.start(
+        {
+            metronome: { existing: { urls: [await metronome.start()] } },
+            apps: ["apps"],
+            jobs: ["jobs"],
+        },
+        { loadBalancers: [await balancer.start()] },
+    );
     const write = (folder: string, value: object) => {
         mkdirSync(join(site.folder, folder));
         writeFileSync(join(site.folder, folder, "one.json"), JSON.stringify(value));
@@ -40,13 +51,26 @@ beforeAll(async () => {
     write("apps", { id: "/shop/web", cmd: "serve", instances: 2 });
     write("jobs", { id: "db.nightly", run: { cmd: "dump", cpus: 1, mem: 64, disk: 0 } });
 });
-afterAll(() => Promise.all([site.stop(), metronome.stop()]));
+afterAll(() => Promise.all([site.stop(), metronome.stop(), balancer.stop()]));
 
-function answer(slaves: object, tasks: readonly object[], activeRun: object): void {
+const reportServing = (...obstacles: object[]) => ({
+    [REPORT_PATH]: { group: "external", apps: [{ app: "/shop/web", changedAt: "", obstacles }] },
+});
+
+function answer(slaves: object, tasks: readonly object[], activeRun: object, fields: object = {}): void {
     site.reset();
-    const web = app({ instances: 2, tasksRunning: 2, tasks: [task("w1"), task("w2")] });
+    balancer.answers = reportServing();
+    const labels = { HAPROXY_GROUP: "external" };
+    const web = app({
+        instances: 2,
+        tasksRunning: 2,
+        tasks: [task("w1"), task("w2")],
+        labels,
+        portDefinitions: [{ port: 10_000 }],
+        ...fields,
+    });
     const job = { id: "db.nightly", activeRuns: [{ id: RUN, createdAt: new Date().toISOString(), ...activeRun }] };
-    Object.assign(site.master.answers, { "/slaves": slaves, "/tasks": { tasks } });
+    Object.assign(site.master.answers, { "/slaves": slaves, "/tasks": { tasks }, GET_AGENTS: {} });
     Object.assign(site.marathon.answers, {
         "/v2/apps": { apps: [web] },
         "/v2/apps/shop/web": { app: web },
@@ -60,26 +84,67 @@ function answer(slaves: object, tasks: readonly object[], activeRun: object): vo
     };
 }
 
+const readStatus = async (): Promise<SiteStatus> => JSON.parse((await run("status", "--json")).stdout) as SiteStatus;
+
 async function readStates(): Promise<string[]> {
-    const work = await readWork(await connectServers(await openSite(site.options)));
+    const { work = [] } = await readStatus();
     return work.filter(({ kind }) => kind === "app" || kind === "job").map(({ state }) => state);
 }
 
-async function readFrontPage(): Promise<string[] | undefined> {
+async function readStatusPage(): Promise<string> {
+    const followed = await FollowedSite.start(await openSite(site.options), site.options);
+    const { server, url } = await startStatusServer({
+        stack: "test",
+        read: () => followed.read(),
+        port: 0,
+        refreshSec: 1,
+    });
+    return (await (await fetch(url)).text().finally(() => server.close().closeAllConnections())).replace(
+        /<[^>]*>/g,
+        "",
+    );
+}
+
+async function readFrontPage() {
     const { plan, site: config } = await openSite(site.options);
     const settings = {
+        ...{ site: "small", everySec: 10, sharedSchedulers: [], work: [], frameworks: [] },
         mesos: { masters: plan.masters.endpoints },
         marathon: config.marathon?.existing,
-        work: [],
-        frameworks: [],
-    };
-    const [marathon] = connectSources(settings as unknown as FrontPageFile);
-    return (await marathon?.read())?.work?.map(({ text }) => text);
+        metronome: { ...config.metronome?.existing, role: "jobs", frameworkName: "metronome" },
+        balancers: config.marathon?.existing?.loadBalancers,
+    } as unknown as FrontPageFile;
+    const collector = new Collector(settings, connectSources(settings), () => undefined);
+    await collector.collect();
+    return collector.overview();
+}
+
+const toHtml = (problem: Problem): string => String(html`${formatProblem(problem)}`);
+
+/** @param expected the code of each problem, with the names of its hosts and its work */
+async function expectEverywhere(...expected: string[][]): Promise<void> {
+    const identify = ({ code, hosts = [], work = [] }: Problem): string[] => [
+        code,
+        ...hosts,
+        ...work.map(({ name }) => name),
+    ];
+    const [{ problemDetails }, statusPage, overview] = [
+        await readStatus(),
+        await readStatusPage(),
+        await readFrontPage(),
+    ];
+    expect(problemDetails.map(identify)).toEqual(expected);
+    expect(overview.problemDetails.map(identify)).toEqual(expected);
+    for (const problem of problemDetails) expect(statusPage).toContain(toHtml(problem));
+    for (const problem of overview.problemDetails) expect(renderFrontPage(overview, 1)).toContain(toHtml(problem));
+    for (const name of ["w1", "/shop/web", "db.nightly"])
+        expect([name, (await run("why", name)).status]).toEqual([name, Number(expected.flat().includes(name))]);
 }
 
 const active = { status: "ACTIVE", tasks: [{ id: NIGHTLY, status: "TASK_RUNNING" }] };
 const onW1 = (state: string): object[] => [{ id: NIGHTLY, state, slave_id: "f00d-w1" }];
 const others = [slave("w2")];
+const agents = () => ({ slaves: [...others, slave("w1", { more: { pid: `slave(1)@127.0.0.1:${site.agentPort}` } })] });
 
 test.each<[string, object, object[], object]>([
     [
@@ -94,7 +159,7 @@ test.each<[string, object, object[], object]>([
 ])("an agent that %s has no healthy work, and why's advice ends the lost run", async (_, slaves, tasks, activeRun) => {
     answer(slaves, tasks, activeRun);
     expect(await readStates()).toEqual(["failing", "failing"]);
-    expect(await readFrontPage()).toEqual(["1 of 2 instances healthy; no agent answers on w1"]);
+    await expectEverywhere(["host", "w1", "/shop/web", "db.nightly"]);
     expect(await run("why", "/shop/web")).toMatchObject({
         status: 1,
         stdout: expect.stringContaining("1 instance on w1 is out of reach") as string,
@@ -115,13 +180,45 @@ test.each<[string, object]>([
 ])("the work of an agent that %s goes on", async (_, more) => {
     answer({ slaves: [...others, slave("w1", { more })] }, onW1("TASK_RUNNING"), active);
     expect(await readStates()).toEqual(["ok", "busy"]);
-    expect(await readFrontPage()).toEqual(["2 of 2 instances healthy"]);
+    expect((await readFrontPage()).problemDetails).toEqual([]);
 });
 
 test("a run that was sent to a dead agent is still reported when that has returned", async () => {
     const createdAt = new Date(Date.now() - 14 * 60_000).toISOString().replace("Z", "+0000");
-    answer({ slaves: [...others, slave("w1")] }, [], { status: "STARTING", tasks: [], createdAt });
+    answer(agents(), [], { status: "STARTING", tasks: [], createdAt });
     expect(await readStates()).toEqual(["ok", "failing"]);
+    await expectEverywhere(["work", "db.nightly"]);
     expect((await run("why", "nightly")).stdout).toContain("run db.nightly --cancel");
     expect(await run("run", "db.nightly", "--cancel", "--task", "other")).toMatchObject({ status: 2 });
+});
+
+describe("with all agents connected", () => {
+    test("a healthy site has no problem", async () => {
+        answer(agents(), onW1("TASK_RUNNING"), active);
+        await expectEverywhere();
+    });
+
+    test("an app that lacks an instance is one problem", async () => {
+        answer(agents(), onW1("TASK_RUNNING"), active, { tasksRunning: 1, tasks: [task("w1")] });
+        await expectEverywhere(["work", "/shop/web"]);
+    });
+
+    test("so is one that runs, but is not served", async () => {
+        answer(agents(), onW1("TASK_RUNNING"), active);
+        balancer.answers = reportServing({ kind: "failing", text: "its tasks refuse connections", portIndex: 0 });
+        await expectEverywhere(["work", "/shop/web"]);
+    });
+
+    test("status and the front page read each list once", async () => {
+        for (const read of [readStatus, readFrontPage]) {
+            answer(agents(), onW1("TASK_RUNNING"), active);
+            const servers = [site.master, site.marathon, metronome];
+            for (const { requests } of servers) requests.length = 0;
+            await read();
+            const lists = servers
+                .flatMap(({ requests }) => requests)
+                .filter((path) => /^\/(slaves|roles|v2\/(apps|queue)|v1\/jobs)/.test(path));
+            expect(lists).toHaveLength(5);
+        }
+    });
 });

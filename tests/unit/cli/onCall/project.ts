@@ -116,9 +116,10 @@ export class OnCallProject {
     public readonly agent = new FakeAgent();
     public readonly master = new AnsweringServer({});
     public readonly marathon = new AnsweringServer({});
-    private agentPort = 0;
+    public agentPort = 0;
 
-    public async start(sections: object = {}): Promise<void> {
+    /** @param existing further fields of `marathon.existing` */
+    public async start(sections: object = {}, existing: object = {}): Promise<void> {
         const [agent = "", master = "", marathon] = await Promise.all(
             [this.agent, this.master, this.marathon].map((server) => server.start()),
         );
@@ -136,7 +137,7 @@ export class OnCallProject {
                     resources: { cpus: 16, memMiB: 65_536, diskMiB: 8000, ports: ["2000-2010"] },
                 },
             },
-            marathon: { existing: { urls: [marathon] }, role: "services" },
+            marathon: { existing: { urls: [marathon], ...existing }, role: "services" },
             ...sections,
         };
         writeFileSync(join(this.folder, "Pulumi.yaml"), "name: mine\nruntime: nodejs\n");

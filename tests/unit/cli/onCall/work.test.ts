@@ -6,7 +6,7 @@ import { summarizeApp } from "../../../../clients/marathon/status";
 import type { TaskSummary } from "../../../../clients/mesos/tasks";
 import type { JsonObject } from "../../../../common/json";
 import type { WorkStatus } from "../../../../operations/observe/status/model";
-import { problemsOf } from "../../../../operations/observe/status/problems";
+import { addProblems } from "../../../../operations/observe/status/problems";
 import { countRestarts } from "../../../../operations/observe/status/restarts";
 import { describeInstances, describeJob } from "../../../../operations/observe/work/states";
 import { describeAlerts } from "../../../../operations/observe/work/alerts";
@@ -195,7 +195,7 @@ describe("in the status", () => {
         },
     ];
     const base = { ...bigSite(3, true), work };
-    const status = { ...base, problems: problemsOf(base) };
+    const status = addProblems(base);
 
     test("failing and unknown work are problems", () => {
         expect(status.problems).toEqual([
@@ -253,5 +253,5 @@ test("restarts are counted once for each instance, without updates, and are no p
     const text = "2 of /web (last at 10:00 UTC), 1 of /duo (last at 11:00 UTC)";
     expect(formatTable(status)).toContain(`restarts in 24 h: ${text}\n`);
     expect(renderPage(status)).toContain(text);
-    expect(problemsOf(status)).toEqual(problemsOf({ ...status, work: [] }));
+    expect(addProblems(status).problems).toEqual(addProblems({ ...status, work: [] }).problems);
 });

@@ -6,10 +6,11 @@ import { createServer as createHttpsServer } from "node:https";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { readStatus } from "../../../../operations/observe/status/readStatus";
+import { readServerExpiry } from "../../../../operations/observe/status/expiries";
 import type { HostSpec, SitePlan } from "../../../../site";
 import { Authority } from "../../../fakes/authority";
 import { servicesWith } from "../../../fakes/services";
+import { readHostStatus } from "./samples";
 
 const mockFolder = mkdtempSync(join(tmpdir(), "bastion-"));
 const authority = new Authority("Site CA");
@@ -65,20 +66,22 @@ test("services behind a bastion of the site are reached through it, and so are t
     const scheduler = { frameworkName: "x" };
     const plan = {
         ...{ cluster: "lab", masters: { members: [] }, workloads: { campaigns: [] } },
-        ...{ services: servicesWith(), pools: [], endpoints: { masters: [] } },
+        ...{ services: servicesWith(), pools: [], instances: [], endpoints: { masters: [] } },
         zookeeper: { members: [spec({ kind: "zookeeper", clientPort: zookeeper })] },
         schedulers: [
             { members: [spec({ ...scheduler, kind: "marathon", port: marathon, tls: { ca: authority.ca } })] },
             { members: [spec({ ...scheduler, kind: "metronome", port: metronome })] },
         ],
     } as unknown as SitePlan;
-    const status = await readStatus({ stack: "prod", plan, urls: [`https://127.0.0.2:${marathon}`] });
+    const status = await readHostStatus(plan);
+    const routes = new Map([[connection.address, connection]]);
+    const expiry = await readServerExpiry(`https://127.0.0.2:${marathon}`, Date.now(), routes);
     expect(status.zones[0]?.hosts[0]?.services).toEqual([
         { what: "ZooKeeper", state: "follower" },
         { what: "Marathon", state: "follower" },
         { what: "Metronome", state: "follower" },
     ]);
-    expect(status.expiries).toMatchObject([{ what: `certificate of 127.0.0.2:${marathon}`, daysLeft: 29 }]);
+    expect([expiry].flat()).toMatchObject([{ what: `certificate of 127.0.0.2:${marathon}`, daysLeft: 29 }]);
     const calls = readFileSync(log, "utf8").trim().split("\n");
     const expected = [zookeeper, marathon, metronome, marathon].map((port) => `127.0.0.3 127.0.0.2:${port}`);
     expect(calls.sort()).toEqual(expected.sort());

@@ -1,9 +1,9 @@
 /** What the status says of services that do not answer, depending on how far a connection gets. */
 import { formatTable } from "../../../../cli/status/table";
 import { type Reach, testReach } from "../../../../clients/ssh/reach";
-import { readStatus } from "../../../../operations/observe/status/readStatus";
 import type { SitePlan } from "../../../../site";
 import { servicesWith } from "../../../fakes/services";
+import { readHostStatus } from "./samples";
 
 jest.mock("../../../../clients/ssh/reach");
 jest.mock("../../../../clients/zookeeper/client", () => ({
@@ -16,8 +16,12 @@ const reaches: Readonly<Record<string, Reach>> = {
     blocked: { kind: "blocked", reason: "this machine has no route there" },
 };
 
-const machines = new Map<string, { status: string }>();
-afterEach(() => machines.clear());
+const mockMachines = new Map<string, { status: string }>();
+jest.mock("../../../../operations/observe/machines", () => ({
+    ...jest.requireActual<object>("../../../../operations/observe/machines"),
+    readMachineStates: () => Promise.resolve(mockMachines),
+}));
+afterEach(() => mockMachines.clear());
 
 /** @param addresses of three members of ZooKeeper, each the name of its behaviour */
 async function readEnsemble(...addresses: string[]) {
@@ -32,7 +36,7 @@ async function readEnsemble(...addresses: string[]) {
         ...{ services: servicesWith(), pools: [], endpoints: { masters: [] } },
         zookeeper: { members },
     } as unknown as SitePlan;
-    const status = await readStatus({ stack: "prod", plan, urls: [], readMachines: () => Promise.resolve(machines) });
+    const status = await readHostStatus(plan);
     const states = status.zones.flatMap(({ hosts }) => hosts.map(({ services }) => services[0]?.state));
     return { status, states, problems: status.problems, table: formatTable(status, { colours: false }) };
 }
@@ -65,9 +69,15 @@ test("a site that is silent as a whole says nothing about the quorum", async () 
 });
 
 test("stopped machines explain the silence", async () => {
-    for (const host of ["m1", "m2", "m3"]) machines.set(host, { status: "SHUTOFF" });
+    for (const host of ["m1", "m2", "m3"]) mockMachines.set(host, { status: "SHUTOFF" });
     const { problems } = await readEnsemble("silent", "silent", "silent");
-    expect(problems).toEqual(["Nova reports m[1-3] as SHUTOFF: run `openstack server start NAME`"]);
+    expect(problems).toEqual(["Nova reports m[1-3] as SHUTOFF; run `openstack server start NAME`"]);
+});
+
+test("a stopped machine is one problem", async () => {
+    mockMachines.set("m3", { status: "SHUTOFF" });
+    const { problems } = await readEnsemble("serving", "serving", "silent");
+    expect(problems.filter((problem) => problem.includes("m3"))).toEqual([expect.stringContaining("Nova reports m3")]);
 });
 
 test.each(["serving", "refusing"])("silent hosts are down when another one is %s", async (first) => {

@@ -1,11 +1,16 @@
-/** Sample data for table and page. */
+/** Sample data for table and page, and the status of a plan that is written by hand. */
+import { openSsh } from "../../../../clients/ssh/ssh";
+import { type SiteAccess, SiteServers } from "../../../../operations/observe/servers";
 import {
+    sumLoads,
+    type Findings,
     type HostStatus,
     type ServiceStatus,
     type SiteStatus,
-    sumLoads,
 } from "../../../../operations/observe/status/model";
-import { problemsOf } from "../../../../operations/observe/status/problems";
+import { addProblems } from "../../../../operations/observe/status/problems";
+import { readHosts } from "../../../../operations/observe/status/readStatus";
+import type { SitePlan } from "../../../../site/plan/types";
 
 const agent = (used: number, more: Partial<ServiceStatus> = {}): ServiceStatus => ({
     what: "agent",
@@ -48,7 +53,7 @@ export function bigSite(agents: number, isWell: boolean): SiteStatus {
         return host(name, number, [agent(i % 33, !isWell && i % 9 === 0 ? { version: "1.10.0" } : {})]);
     });
     const all = [...servers, ...workers];
-    const status: Omit<SiteStatus, "problems"> = {
+    const status: Findings = {
         version: 1,
         stack: "prod",
         cluster: 'a"lice & <script>document.title="broken"</script>',
@@ -68,5 +73,29 @@ export function bigSite(agents: number, isWell: boolean): SiteStatus {
         ],
         drift: isWell ? [] : ["zookeeper-alimesos03: /etc/zookeeper/conf/zoo.cfg has different content"],
     };
-    return { ...status, problems: problemsOf(status) };
+    return addProblems(status);
 }
+
+/** @param plan needs only its services */
+export function connectPlan(plan: SitePlan, more: Partial<SiteAccess> = {}): SiteServers {
+    const endpoints = plan.masters.members.map(({ host, connection, service }) => ({
+        name: host,
+        address: connection.address,
+        port: "port" in service ? service.port : 0,
+    }));
+    const access = {
+        plan: { ...plan, masters: { ...plan.masters, endpoints } },
+        site: { ssh: {}, masters: {} },
+        ssh: openSsh,
+        ...more,
+    };
+    return new SiteServers(access as SiteAccess, { marathon: undefined, metronome: undefined });
+}
+
+export const NO_FINDINGS: Findings = {
+    ...{ version: 1, stack: "prod", cluster: "lab", at: "2026-11-26T12:00:00.000Z", zones: [], load: sumLoads([]) },
+    ...{ tasks: undefined, frameworks: undefined, expiries: [], backups: [], pages: [], drift: undefined },
+};
+
+export const readHostStatus = async (plan: SitePlan, access?: Partial<SiteAccess>): Promise<SiteStatus> =>
+    addProblems({ ...NO_FINDINGS, cluster: plan.cluster, ...(await readHosts(connectPlan(plan, access), plan, [])) });

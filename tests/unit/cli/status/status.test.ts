@@ -11,14 +11,13 @@ import {
     readServerExpiry,
 } from "../../../../operations/observe/status/expiries";
 import type { HostStatus, ServiceStatus, SiteStatus } from "../../../../operations/observe/status/model";
-import { problemsOf } from "../../../../operations/observe/status/problems";
-import { readStatus } from "../../../../operations/observe/status/readStatus";
+import { addProblems } from "../../../../operations/observe/status/problems";
 import { agentStatus } from "../../../../operations/observe/status/serviceStatus";
 import { readBackups } from "../../../../operations/backup/status";
 import type { HostSpec, SitePlan } from "../../../../site";
 import { Authority } from "../../../fakes/authority";
 import { liveAgents } from "../../../fakes/completeAnswers";
-import { bigSite } from "./samples";
+import { bigSite, readHostStatus } from "./samples";
 import { servicesWith } from "../../../fakes/services";
 
 const servers: (Server | TcpServer)[] = [];
@@ -96,6 +95,7 @@ async function site(slaves: object[], standby = master(false)): Promise<SitePlan
             ],
         },
         schedulers: [],
+        instances: [],
         services: servicesWith(),
         workloads: { campaigns: [] },
         pools: [
@@ -109,8 +109,7 @@ async function site(slaves: object[], standby = master(false)): Promise<SitePlan
 
 const operator = { principal: "operator", secret: "s3cret" };
 const now = new Date("2026-11-26T12:00:00Z");
-const read = async (slaves: object[]): Promise<SiteStatus> =>
-    readStatus({ stack: "prod", plan: await site(slaves), urls: [], now, operator });
+const read = async (slaves: object[]): Promise<SiteStatus> => readHostStatus(await site(slaves), { operator });
 
 test("leaders, agents, load and problems", async () => {
     const status = await read([slave("w1"), slave("w3", { deactivated: true })]);
@@ -135,13 +134,19 @@ test("a master that has not found the leader is reported as down", async () => {
     const plan = await site([], (request, response) =>
         request.url === "/redirect" ? response.writeHead(503).end() : master(false)(request, response),
     );
-    expect((await readStatus({ stack: "prod", plan, urls: [], now, operator })).problems).toContain(
+    expect((await readHostStatus(plan, { operator })).problems).toContain(
         "master on m2 is down: it has not found the leader; check that it reaches ZooKeeper",
     );
 });
 
+test("masters that an unfinished up has not reached are asked with the previous credential", async () => {
+    const renewed = { operator: { ...operator, secret: "new" }, previousOperator: operator };
+    const { problems } = await readHostStatus(await site([slave("w1")]), renewed);
+    expect(problems).toEqual((await read([slave("w1")])).problems);
+});
+
 test("without a credential, the leader is unknown", async () => {
-    const status = await readStatus({ stack: "prod", plan: await site([slave("w1")]), urls: [], now });
+    const status = await readHostStatus(await site([slave("w1")]));
     expect(formatTable(status)).toContain("HTTP 401: the operator's credential could not be read from the stack");
     expect(status.problems.slice(0, 2)).toEqual([
         "master: leader unknown: HTTP 401: the operator's credential could not be read from the stack",
@@ -158,7 +163,7 @@ test.each<[object | undefined, object, string, string | undefined]>([
     [undefined, {}, "down", "not registered"],
 ])("an agent %#", (registered, declared, state, trouble) => {
     const agent = spec("w1", "a", { kind: "mesosAgent", pool: "p", hostname: "w1", port: 5051, ...declared });
-    const leader = { agents: registered === undefined ? [] : liveAgents(registered), metrics: {} };
+    const leader = { agents: new Map([["w1", registered === undefined ? [] : liveAgents(registered)]]) };
     const status = agentStatus(agent, leader);
     expect([status.state, status.trouble]).toEqual([state, trouble]);
 });
@@ -173,7 +178,7 @@ test("a certificate that expires soon, or that cannot be read, is a problem", as
         { what: "certificate of d", until: "2026-12-06T00:00:00.000Z", daysLeft: 9, lifeDays: 30 },
         { what: "certificate of e", until: "2026-12-03T00:00:00.000Z", daysLeft: 6, lifeDays: 30 },
     ];
-    expect(problemsOf({ ...base, expiries })).toEqual([
+    expect(addProblems({ ...base, expiries }).problems).toEqual([
         "certificate of a expires in 4 days (2026-12-01)",
         "certificate of c has expired (2026-11-01)",
         "certificate of e expires in 6 days (2026-12-03)",
@@ -227,10 +232,10 @@ test("the newest backup of a part counts; unreachable hosts are named only when 
         ),
     ).toMatchObject([{ part: "zookeeper", trouble: "not checked: m3: cannot reach it" }, { part: "pulumi" }]);
     const base = { ...(await read([slave("w1")])), zones: [], backups };
-    expect(problemsOf({ ...base, maxBackupHours: 48 })).toEqual([
+    expect(addProblems({ ...base, maxBackupHours: 48 }).problems).toEqual([
         "backup of zookeeper is 50 h old (2026-11-24 10:00:00 UTC); the limit is 48 h",
     ]);
-    expect(problemsOf({ ...base, maxBackupHours: 60 })).toEqual([]);
+    expect(addProblems({ ...base, maxBackupHours: 60 }).problems).toEqual([]);
     expect(formatTable({ ...base, problems: [] })).toContain(
         "backup: zookeeper 50 h old, registry 3 h old, pulumi no backup yet",
     );
@@ -260,7 +265,7 @@ test("a dead host is one problem, and so are the agents of a dead rack; services
         },
     ];
     const base = { ...(await read([])), zones, expiries: [] };
-    expect(problemsOf(base)).toEqual([
+    expect(addProblems(base).problems).toEqual([
         "Marathon: no leader",
         "nothing on m1 answers: Marathon, node exporter",
         "nothing on w30 answers: agent, node exporter",
@@ -290,7 +295,7 @@ test.each<[string, string[]]>([
         ],
     }));
     const base = { ...(await read([])), expiries: [], zones: [{ name: "a", hosts }] };
-    expect(problemsOf(base).filter((line) => !line.includes(" is down"))).toEqual(problems);
+    expect(addProblems(base).problems.filter((line) => !line.includes(" is down"))).toEqual(problems);
 });
 
 test("a small terminal shows hosts with problems, and all problems", () => {

@@ -8,12 +8,13 @@ import { formatTable } from "../../../../cli/status/table";
 import { openSsh } from "../../../../clients/ssh/ssh";
 import { PROJECT_DIR } from "../../../../common/project";
 import { SiteServers } from "../../../../operations/observe/servers";
-import { readStatus } from "../../../../operations/observe/status/readStatus";
-import { readUndeclared } from "../../../../operations/observe/status/undeclared";
+import { addProblems } from "../../../../operations/observe/status/problems";
+import { readDefinedWork } from "../../../../operations/observe/work/definitions";
 import { formatIssues } from "../../../../site";
 import { planDeclaredWork } from "../../../../stack/declaredWork";
 import { planStackFile } from "../../../../stack/location";
 import { AnsweringServer } from "../../../fakes/answers";
+import { NO_FINDINGS } from "./samples";
 
 const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-undeclared-"));
 const file = join(folder, "Pulumi.test.yaml");
@@ -55,7 +56,12 @@ function connect(stackFile = file, root = folder): SiteServers {
     const work = planDeclaredWork({ file: stackFile, folder: root }, site, plan);
     const access = {
         site,
-        plan: { ...plan, schedulers: [] },
+        plan: {
+            ...plan,
+            schedulers: [],
+            masters: { ...plan.masters, endpoints: [] },
+            services: { ...plan.services, loadBalancer: [] },
+        },
         work,
         operator: undefined,
         passwords: new Map<string, string>(),
@@ -64,19 +70,16 @@ function connect(stackFile = file, root = folder): SiteServers {
     return new SiteServers(access, { marathon: { urls }, metronome: { urls } });
 }
 
+const readUndeclared = async (servers: SiteServers) => (await readDefinedWork(servers)).undeclared;
+
 test("it is listed in JSON, table and page, and is not a problem", async () => {
     server.answers = {
         "/v2/apps": { apps: withIds("/shop/web", "/shop/old") },
-        "/v2/pods": withIds("/pair"),
+        "/v2/deployments": [],
+        "/v2/pods/::status": withIds("/pair"),
         "/v1/jobs": withIds("db.nightly", "weekly"),
     };
-    const servers = connect();
-    const status = await readStatus({
-        stack: "test",
-        plan: servers.access.plan,
-        urls: [],
-        readUndeclared: () => readUndeclared(servers),
-    });
+    const status = addProblems({ ...NO_FINDINGS, undeclared: await readUndeclared(connect()) });
     expect(status).toMatchObject({
         undeclared: { apps: ["/shop/old"], pods: ["/pair"], jobs: ["weekly"], unchecked: [] },
         problems: [],
@@ -90,14 +93,20 @@ test("it is listed in JSON, table and page, and is not a problem", async () => {
 
 test("the build store is the site's own, but a build that is left in Metronome is not", async () => {
     const servers = connect(join(PROJECT_DIR, "tests/sites/Pulumi.builds.yaml"), PROJECT_DIR);
-    server.answers = { "/v2/apps": { apps: [{ id: "/builds/store" }] }, "/v1/jobs": withIds("builds.daily.now.el9") };
+    server.answers = {
+        "/v2/deployments": [],
+        "/v2/pods/::status": [],
+        "/v2/apps": { apps: [{ id: "/builds/store" }] },
+        "/v1/jobs": withIds("builds.daily.now.el9"),
+    };
     expect(await readUndeclared(servers)).toMatchObject({ apps: [], jobs: ["builds.daily.now.el9"], shared: [] });
 });
 
 test("a server that cannot be read is named, and the other one is still checked", async () => {
-    server.answers = { "/v2/apps": { apps: withIds("/old") }, "/v2/pods": [] };
+    server.answers = { "/v2/apps": { apps: withIds("/old") }, "/v2/deployments": [], "/v2/pods/::status": [] };
     const servers = connect();
-    if (servers.metronome) jest.spyOn(servers.metronome, "listJobs").mockRejectedValue(new Error("Metronome is down"));
+    if (servers.metronome)
+        jest.spyOn(servers.metronome, "listJobsWithResults").mockRejectedValue(new Error("Metronome is down"));
     expect(await readUndeclared(servers)).toMatchObject({ apps: ["/old"], unchecked: ["Metronome is down"] });
 });
 

@@ -43,6 +43,38 @@ test("an agent that is not registered, with the state of its unit and its log", 
     ]);
 });
 
+describe("a ZooKeeper that stays active, but does not serve", () => {
+    const explain = (error: string, disks: string) => {
+        const units = parseUnits(`${unitText("active")}-- errors --\n${error}\n-- time --\n0\n-- disks --\n${disks}`);
+        return explainHost("bm4", [facts("zookeeper", { trouble: "does not serve" }, units)], undefined, now).reasons;
+    };
+    const df = (percent: number): string =>
+        `Filesystem 1024-blocks Used Available Capacity Mounted on\n/dev/vda 1500000 1500000 0 ${percent}% /\n`;
+    const noSpace = "java.io.IOException: No space left on device";
+
+    test.each([
+        ["the disk is full", "", df(100), "No space is left on /."],
+        ["it cannot write its next file", noSpace, df(97), "It has run out of disk space."],
+    ])("because %s", (_, error, disks, text) => {
+        expect(explain(error, disks)).toMatchObject([{ code: "disk", text: expect.stringContaining(text) as string }]);
+    });
+
+    test("has its other errors quoted", () => {
+        expect(explain("ERROR no quorum", df(10))).toMatchObject([
+            { code: "service", evidence: ["ERROR no quorum", expect.any(String)] },
+        ]);
+    });
+});
+
+test("a dead host is one reason", () => {
+    const services = (["zookeeper", "mesosAgent"] as const).map((kind) =>
+        facts(kind, {}, { error: "No route to host" }),
+    );
+    expect(explainHost("bm4", services, cluster({}), now).reasons).toMatchObject([
+        { code: "host", text: "Nothing on bm4 answers: ZooKeeper, agent. The host does not accept SSH either." },
+    ]);
+});
+
 test.each<[string, string]>([
     ["inactive", "`up` starts it again"],
     ["activating", "the log shows the cause; then `up` starts it again"],

@@ -2,7 +2,7 @@
 import type { DiscoveryReport } from "../../../../clients/discoveryReport";
 import { summarizeApp } from "../../../../clients/marathon/status";
 import type { SiteStatus } from "../../../../operations/observe/status/model";
-import { problemsOf } from "../../../../operations/observe/status/problems";
+import { addProblems } from "../../../../operations/observe/status/problems";
 import { readRecovery } from "../../../../operations/observe/status/recovery";
 import { describeInstances } from "../../../../operations/observe/work/states";
 import { liveAgents, liveApp } from "../../../fakes/completeAnswers";
@@ -22,7 +22,9 @@ test.each<[DiscoveryReport[], string[]]>([
         name: `lb${index}`,
         services: [{ what: "load balancer", state: "serving", report }],
     }));
-    expect(problemsOf({ zones: [{ hosts }], expiries: [], backups: [] } as unknown as SiteStatus)).toEqual(problems);
+    expect(addProblems({ zones: [{ hosts }], expiries: [], backups: [] } as unknown as SiteStatus).problems).toEqual(
+        problems,
+    );
 });
 
 test.each([

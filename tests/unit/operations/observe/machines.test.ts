@@ -21,16 +21,11 @@ const read = (
     listServers = () => Promise.resolve(servers),
     getServer: OpenStack["getServer"] = () => Promise.resolve(undefined),
 ) =>
-    readMachineStates(
-        plan,
-        new Set(["vm1", "vm2", "bm1"]),
-        () => Promise.resolve(state),
-        () => ({
-            getProject: () => Promise.resolve({ id, name: "" }),
-            listServers,
-            getServer,
-        }),
-    );
+    readMachineStates(plan, new Set(["vm1", "vm2", "bm1"]), state, () => ({
+        getProject: () => Promise.resolve({ id, name: "" }),
+        listServers,
+        getServer,
+    }));
 
 test("machines are found by their recorded ids", async () => {
     expect(Object.fromEntries(await read("ours"))).toEqual({ vm1: { status: "SHUTOFF" }, vm2: { status: "DELETED" } });

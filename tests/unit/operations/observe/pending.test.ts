@@ -1,12 +1,11 @@
 import type { JsonObject } from "../../../../common/json";
 import { stepVariables } from "../../../../clients/setup/step";
 import type { SiteStatus } from "../../../../operations/observe/status/model";
-import { listPendingHosts } from "../../../../operations/observe/status/pending";
-import { problemsOf } from "../../../../operations/observe/status/problems";
-import { createStateReader } from "../../../../operations/observe/status/stateReader";
+import { listPendingHosts, listUnfinished } from "../../../../operations/observe/status/pending";
+import { addProblems } from "../../../../operations/observe/status/problems";
 import "../../../../workloads";
 
-test("pending services and setup steps of this site name their hosts", async () => {
+test("pending services and setup steps of this site name their hosts", () => {
     const service = (host: string, cluster: string, outputs: JsonObject) => ({
         urn: "",
         type: "",
@@ -20,10 +19,7 @@ test("pending services and setup steps of this site name their hosts", async () 
         service("b1", "other", { __pending: { reason: "down" } }),
         { urn: "", type: "", inputs: { environment }, outputs: { stderr: "pending: down" } },
     ];
-    const exportState = jest.fn();
-    const read = createStateReader({ exportState }, resources);
-    expect(listPendingHosts((await read()) ?? [], "lab")).toEqual(["a2", "a10"]);
-    expect(exportState).not.toHaveBeenCalled();
+    expect(listPendingHosts(resources, "lab")).toEqual(["a2", "a10"]);
 });
 
 test("an offline agent is no problem, and neither are its pending changes", () => {
@@ -34,8 +30,29 @@ test("an offline agent is no problem, and neither are its pending changes", () =
     });
     const hosts = [agent("a1", "active"), agent("a2", "down"), agent("a3", "down", true)];
     const status = { zones: [{ hosts }], pending: ["a1", "a3"], expiries: [], backups: [] } as unknown as SiteStatus;
-    expect(problemsOf(status)).toEqual([
+    expect(addProblems(status).problems).toEqual([
         "agent on a2 is down",
         "changes are pending on a1; the next up that reaches a host applies them",
     ]);
+});
+
+test("an unfinished up is the first problem, but the autoscaler's runs are none", () => {
+    const begin = (type: "creating" | "updating" | "deleting", name: string) => ({
+        type,
+        resource: { urn: `urn:pulumi:s::p::t::${name}`, type: "t" },
+    });
+    expect(listUnfinished([begin("creating", "agent-e1"), begin("deleting", "agent-e2")], false)).toBeUndefined();
+    const unfinished = listUnfinished([begin("updating", "agent-a2")], true);
+    const hosts = [{ name: "a2", services: [{ what: "agent", state: "down" }] }];
+    const { problems } = addProblems({
+        zones: [{ hosts }],
+        unfinished,
+        expiries: [],
+        backups: [],
+    } as unknown as SiteStatus);
+    expect(problems).toEqual([
+        expect.stringMatching(/^an up has not finished.*agent-a2.*run `up` now$/),
+        "agent on a2 is down",
+    ]);
+    expect(problems[0]).toContain("secrets");
 });

@@ -1,6 +1,7 @@
 /** Mesos knows nothing about a host that is no agent, so SSH tells whether its work has stopped with it. */
 import { HostUnreachableError } from "../../../../common/errors";
 import type { SiteServers } from "../../../../operations/observe/servers";
+import { type Servers, Snapshot } from "../../../../operations/observe/snapshot";
 import { readOtherWork } from "../../../../operations/observe/work/otherWork";
 import { planSite } from "../../../../site";
 import { releaseSite } from "../../../support/releaseSite";
@@ -22,7 +23,7 @@ test.each([
     const servers = {
         access: { ...planSite(releaseSite()), passwords: new Map(), ssh: { runCommand } },
         agents: new Map(),
-        masters: { readPath },
+        snapshot: new Snapshot({ masters: { readPath } } as unknown as Servers),
         failures: new Map(),
         tryRead: () => Promise.resolve(undefined),
     };
