@@ -9,6 +9,8 @@ const FIELDS = {
     cluster: z.string(),
     confirm: z.string(),
     apps: z.array(z.string()),
+    jobs: z.array(z.string()),
+    autoscaler: z.object({ update: z.string().optional() }),
     ssh: z.object({ privateKeyFile: z.string().optional() }),
     hosts: z.record(z.string(), z.object({ offline: z.boolean().or(names).optional() })),
     masters: server,

@@ -1,18 +1,17 @@
 /** The site's checkout on the autoscaler's host. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { asObject, asString } from "../../common/json";
 import { failureReason, runProcess } from "../../common/process";
 import { PROJECT_DIR } from "../../common/project";
 import { loadStack } from "../../site/load";
+import { peekField } from "../../site/peekField";
 import { AUTOSCALER_BUNDLE } from "../../site/services/autoscaler/index";
 import type { StackLocation } from "../../stack/location";
 
 const TIMEOUT_SEC = 600;
 
 /** Not from the plan, which needs the package that the checkout may still lack. */
-const readUpdateCommand = (file: string): string =>
-    asString(asObject(asObject(loadStack(file).config)["autoscaler"])["update"]);
+const readUpdateCommand = (file: string): string => peekField(loadStack(file).config, "autoscaler")?.update ?? "";
 
 function hasVersionOf(bundle: string): boolean {
     const installed = join(PROJECT_DIR, AUTOSCALER_BUNDLE);

@@ -4,10 +4,10 @@
  */
 import { relative, resolve } from "node:path";
 import { parse } from "yaml";
-import { asObject } from "../../common/json";
 import { decodeText, normalizeText } from "../../common/source/text";
 import { YamlReader } from "../../common/source/yamlReader";
 import { loadStack } from "../../site/load";
+import { peekField } from "../../site/peekField";
 import type { StackLocation } from "../../stack/location";
 import { runsPackageProgram } from "../../stack/program/packageProgram";
 import type { ChangedFile } from "./checkout";
@@ -63,10 +63,10 @@ function judgeDefinitions(before: string, after: string): string | undefined {
 }
 
 function listDefinitionFolders({ file, folder }: StackLocation): string[] {
-    const { apps, jobs } = asObject(loadStack(file).config);
-    return [apps, jobs]
-        .flat()
-        .flatMap((name) => (typeof name === "string" ? [resolve(folder, name)] : []))
+    const { config } = loadStack(file);
+    return (["apps", "jobs"] as const)
+        .flatMap((field) => peekField(config, field) ?? [])
+        .map((name) => resolve(folder, name))
         .filter((path) => path.startsWith(`${folder}/`));
 }
 

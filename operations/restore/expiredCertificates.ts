@@ -1,8 +1,8 @@
 /** A backup can outlive the certificates in its state. A restore renews them before it starts a server with one. */
 import type { RecordedResource } from "../../clients/pulumiState";
 import { certificateExpiry } from "../../clients/x509/issue";
-import { asObject, asString } from "../../common/json";
 import { formatCount } from "../../common/wording";
+import { AUTHORITIES, CERTIFICATES, readDeployedFile, SERVICES } from "../../site/deployed/resources";
 import { agentPaths } from "../../site/plan/paths";
 
 export const CERTIFICATE = "mesos:index:Certificate";
@@ -11,7 +11,8 @@ export const AUTHORITY = "mesos:index:CertificateAuthority";
 /** A certificate that ends this soon could expire during the restore. */
 const MARGIN_MS = 6 * 3_600_000;
 
-const endOf = ({ outputs }: RecordedResource): string => asString(outputs?.["notAfter"]);
+const endOf = (resource: RecordedResource): string =>
+    (CERTIFICATES.read(resource) ?? AUTHORITIES.read(resource))?.outputs.notAfter ?? "";
 const isExpired = (end: string): boolean => Date.parse(end) < Date.now() + MARGIN_MS;
 
 /** @returns the certificates of servers that have expired, or are about to */
@@ -19,9 +20,9 @@ export const listExpiredCertificates = (resources: readonly RecordedResource[]):
     resources.filter((resource) => resource.type === CERTIFICATE && isExpired(endOf(resource)));
 
 /** Judges by the agent's own record, because an interrupted restore may have renewed the certificate without installing it. */
-export function isExpiredAgent({ inputs }: RecordedResource): boolean {
-    const { content } = asObject(asObject(inputs?.["files"])[agentPaths.tls.certificate]);
-    return typeof content === "string" && content.startsWith("-----BEGIN") && isExpired(certificateExpiry(content));
+export function isExpiredAgent(resource: RecordedResource): boolean {
+    const content = readDeployedFile(SERVICES.read(resource) ?? {}, agentPaths.tls.certificate);
+    return content.startsWith("-----BEGIN") && isExpired(certificateExpiry(content));
 }
 
 export const hasValidAuthority = (resources: readonly RecordedResource[]): boolean =>

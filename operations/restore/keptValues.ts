@@ -1,8 +1,8 @@
 /** A restore brings a site back as it was deployed, even where `up` would first ask for a choice about a new default. */
 import { parseExport, type RecordedResource } from "../../clients/pulumiState";
 import { formatIssues } from "../../common/issue";
-import { asObject, asString } from "../../common/json";
 import { updateRunContext } from "../../common/runContext";
+import { peekField } from "../../site/peekField";
 import { describeKept, isHarmful } from "../../site/upgrade/changedDefault";
 import { keepDeployed, loadSite, requirePlan, type StackLocation } from "../../stack/location";
 import { SiteStack } from "../../stack/siteStack";
@@ -30,7 +30,7 @@ export async function keepForRestore(location: StackLocation, session: Session):
     const { keptValues = [] } = kept;
     if (keptValues.length > 0) session.progress.log(formatIssues(keptValues.map(describeKept), "warning"));
     const values = keptValues.map(({ path, keep }) => ({ path, keep }));
-    const cluster = asString(asObject(loadSite(location).config)["cluster"]);
+    const cluster = peekField(loadSite(location).config, "cluster") ?? "";
     updateRunContext({ kept: { cluster, values } });
     return kept;
 }

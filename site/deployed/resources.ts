@@ -192,16 +192,16 @@ export const WORK_DATA = createReader(
 export const ZOOKEEPER_ROOTS = createReader(/^mesos:index:ZooKeeperRoot$/, { servers: visible(z.array(text)) }, {});
 export const TEAM_KEYS = createReader(
     /^mesos:index:AuthorizedKeys$/,
-    { keys: mapOf(z.unknown()), hosts: mapOf(z.unknown()) },
-    {},
+    { cluster: text, keys: mapOf(z.unknown()), hosts: mapOf(z.unknown()) },
+    { behind: visible(z.array(z.string())), stillAdmitted: mapOf(z.array(z.string())) },
 );
 
 export const GENERATED_SECRETS = createReader(/^mesos:index:GeneratedSecret$/, {}, { value: text });
-export const CERTIFICATES = createReader(/^mesos:index:Certificate$/, {}, { key: text });
+export const CERTIFICATES = createReader(/^mesos:index:Certificate$/, {}, { key: text, notAfter: text });
 export const AUTHORITIES = createReader(
     /^mesos:index:CertificateAuthority$/,
     {},
-    { trusted: text, next: z.unknown().optional(), previous: z.unknown().optional() },
+    { trusted: text, notAfter: text, next: z.unknown().optional(), previous: z.unknown().optional() },
 );
 
 /** Setup steps, and the commands of a program. */
@@ -211,6 +211,7 @@ export const COMMANDS = createReader(
         environment: visible(z.object(Object.fromEntries(Object.values(stepVariables).map((name) => [name, text]))))
             .transform((variables) => ({
                 host: variables?.[stepVariables.host],
+                cluster: variables?.[stepVariables.cluster],
                 step: variables?.[stepVariables.step],
                 attempt: variables?.[stepVariables.attempt],
                 rerun: Number(variables?.[stepVariables.rerun] ?? 0),

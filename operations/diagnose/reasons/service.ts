@@ -76,7 +76,7 @@ export function explainService({ host, service }: HostSpec, status: ServiceStatu
             evidence: noSpace.length > 0 ? noSpace : dropRepeatedLines([...errors, ...report.log]),
             fix: `free some space on ${host}; if it does not recover by itself, \`up --refresh\` starts it again`,
         };
-    const isDamaged = service.kind === "zookeeper" && errors.some((line) => DAMAGED_DATA.test(line));
+    const isDamaged = service.kind === "zookeeper" && bad.length > 0 && errors.some((line) => DAMAGED_DATA.test(line));
     const shown = bad.length > 0 ? bad : report.units;
     return {
         code: "service",

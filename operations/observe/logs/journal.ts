@@ -1,9 +1,9 @@
 /** The journal of the site's services on a host, read over SSH. */
 import { createInterface } from "node:readline";
+import * as z from "zod";
 import { explainResult, startCommand } from "../../../clients/ssh/ssh";
 import { UsageError } from "../../../common/errors";
 import { quoteForShell } from "../../../common/formats/shell";
-import { asObject, asString } from "../../../common/json";
 import { maskPasswords, maskSecrets } from "../../../common/masking";
 import type { HostSpec } from "../../../site/plan/types";
 import { resourcePrefix, serviceKinds } from "../../../site/serviceKinds";
@@ -53,6 +53,22 @@ export function findUnits(host: string, specs: readonly HostSpec[], service: str
     throw new UsageError(`${host} has no service "${service}"; it has ${specs.map(resourcePrefix).join(", ")}`);
 }
 
+/** journalctl gives a value that is not plain text as a list of bytes, repeated ones as a list, and one that is too long as null. */
+const fieldSchema = z
+    .union([
+        z.string(),
+        z.array(z.string()).transform((texts) => texts.join(" ")),
+        z.array(z.number()).transform((bytes) => Buffer.from(bytes).toString()),
+    ])
+    .nullish();
+
+const entrySchema = z.object({
+    __REALTIME_TIMESTAMP: z.string(),
+    MESSAGE: fieldSchema,
+    UNIT: fieldSchema,
+    _SYSTEMD_UNIT: fieldSchema,
+});
+
 /**
  * @param text a line of `journalctl -o json`, which writes a message that is not printable as a list of bytes
  * @returns undefined for anything else, such as a line that is cut short
@@ -60,17 +76,16 @@ export function findUnits(host: string, specs: readonly HostSpec[], service: str
 export function parseEntry(text: string): JournalEntry | undefined {
     let fields;
     try {
-        fields = asObject(JSON.parse(text));
+        fields = entrySchema.parse(JSON.parse(text));
     } catch {
         return undefined;
     }
     const { MESSAGE: message, __REALTIME_TIMESTAMP: microseconds, UNIT: subject, _SYSTEMD_UNIT: source } = fields;
-    if (typeof microseconds !== "string") return undefined;
     return {
         at: new Date(Number(microseconds) / 1000).toISOString(),
         // systemd's own messages about a unit come from another one.
-        unit: shortenUnit(asString(subject ?? source)),
-        line: maskPasswords(Array.isArray(message) ? Buffer.from(message.map(Number)).toString() : asString(message)),
+        unit: shortenUnit(subject ?? source ?? ""),
+        line: maskPasswords(message ?? ""),
     };
 }
 

@@ -1,30 +1,28 @@
 /** What an `up` has left undone, from the stack's state. */
 import type { PendingOperation, RecordedResource } from "../../../clients/pulumiState";
 import { nameOf } from "../../../clients/pulumiUrn";
-import { findPendingReason, stepVariables } from "../../../clients/setup/step";
-import { asObject, asString } from "../../../common/json";
+import { findPendingReason } from "../../../clients/setup/step";
 import { sortNames } from "../../../common/wording";
 import { findPending } from "../../../provider/pending";
-import { readStillAdmitted, type StillAdmitted } from "../../../provider/resources/authorizedKeys";
+import type { StillAdmitted } from "../../../provider/resources/authorizedKeys";
+import { COMMANDS, SERVICES, TEAM_KEYS } from "../../../site/deployed/resources";
 
-function findPendingHost(resource: RecordedResource, cluster: string): string[] {
-    const [inputs, outputs] = [asObject(resource.inputs), asObject(resource.outputs)];
-    if (resource.type === "mesos:index:AuthorizedKeys")
-        return inputs["cluster"] === cluster ? [outputs["behind"] ?? []].flat().map(asString) : [];
-    if (findPending(outputs) !== undefined) return inputs["cluster"] === cluster ? [asString(inputs["host"])] : [];
-    const variables = asObject(inputs["environment"]);
-    const isPendingStep =
-        findPendingReason(outputs["stderr"]) !== undefined && variables[stepVariables.cluster] === cluster;
-    return isPendingStep ? [asString(variables[stepVariables.host])] : [];
+export function listPendingHosts(resources: readonly RecordedResource[], cluster: string): string[] {
+    const services = SERVICES.list(resources.filter(({ outputs }) => findPending(outputs) !== undefined));
+    const steps = COMMANDS.list(resources).flatMap(({ environment, outputs }) =>
+        findPendingReason(outputs.stderr) === undefined ? [] : (environment ?? []),
+    );
+    const keys = TEAM_KEYS.list(resources).flatMap((one) =>
+        (one.outputs.behind ?? []).map((host) => ({ ...one, host })),
+    );
+    const own = [...services, ...steps, ...keys].filter((one) => one.cluster === cluster);
+    return sortNames(new Set(own.flatMap(({ host }) => host ?? [])));
 }
 
-export const listPendingHosts = (resources: readonly RecordedResource[], cluster: string): string[] =>
-    sortNames(new Set(resources.flatMap((resource) => findPendingHost(resource, cluster))));
-
 export function listStillAdmitted(resources: readonly RecordedResource[], cluster: string): StillAdmitted | undefined {
-    const entries = resources
-        .filter(({ type, inputs }) => type === "mesos:index:AuthorizedKeys" && inputs?.["cluster"] === cluster)
-        .flatMap(({ outputs }) => Object.entries(readStillAdmitted(asObject(outputs))));
+    const entries = TEAM_KEYS.list(resources)
+        .filter((keys) => keys.cluster === cluster)
+        .flatMap(({ outputs }) => Object.entries(outputs.stillAdmitted ?? {}));
     return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 

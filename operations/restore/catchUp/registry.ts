@@ -3,10 +3,11 @@ import { isDeepStrictEqual } from "node:util";
 import type { OperatorApi } from "../../../clients/mesos/client";
 import { isActive } from "../../../clients/mesos/inventory";
 import type { RecordedResource } from "../../../clients/pulumiState";
-import { asObject, asString, type JsonObject } from "../../../common/json";
 import { mesosMaintenanceType } from "../../../provider/resources/mesosMaintenance";
 import { mesosQuotaType, mesosWeightType, type OperatorDependencies } from "../../../provider/resources/mesosOperator";
 import type { SitePlan } from "../../../site";
+import { SERVICES } from "../../../site/deployed/resources";
+import type { Service } from "../../../site/plan/hostSpec";
 import type { RegistryFacts } from "../../rescue/manifest";
 import { type Difference, type Evidence, resourcesOf } from "./evidence";
 
@@ -26,19 +27,16 @@ function findRemoved({ former, resources }: States, type: string): RecordedResou
     return resourcesOf(former.resources, type).filter(({ id }) => !ids.has(id));
 }
 
-const servicesOf = (resources: readonly RecordedResource[]): JsonObject[] =>
-    resourcesOf(resources, "HostConfig").map(({ inputs }) => asObject(inputs?.["service"]));
+const listAgents = (services: readonly { readonly service: Service }[]) =>
+    services.flatMap(({ service }) => (service.kind === "mesosAgent" ? service : []));
 
 /** @returns host names of the agents that the stack has removed since the backup */
 export function findRemovedAgents({ former, resources }: States, { pools }: SitePlan): string[] {
-    const hostnamesOf = (services: readonly unknown[]): string[] =>
-        services
-            .map(asObject)
-            .filter(({ kind }) => kind === "mesosAgent")
-            .map(({ hostname }) => asString(hostname));
-    const declared = hostnamesOf(pools.flatMap(({ agents }) => agents.map(({ service }) => service)));
-    const current = new Set([...declared, ...hostnamesOf(servicesOf(resources))]);
-    return hostnamesOf(servicesOf(former.resources)).filter((hostname) => !current.has(hostname));
+    const all = [...pools.flatMap(({ agents }) => agents), ...SERVICES.list(resources)];
+    const current = new Set(listAgents(all).map(({ hostname }) => hostname));
+    return listAgents(SERVICES.list(former.resources)).flatMap(({ hostname }) =>
+        current.has(hostname) ? [] : hostname,
+    );
 }
 
 export async function removeSettings(mesos: OperatorApi, states: States): Promise<void> {
@@ -52,8 +50,8 @@ function describeAgents(facts: RegistryFacts, { agents, former }: Evidence): str
     const known = new Set([...facts.agents.map(({ id }) => id), ...facts.unreachable]);
     const added = agents.found.map(({ agent }) => agent).filter(({ id }) => !known.has(id));
     const gone = facts.agents.filter(({ hostname }) => agents.empty.includes(hostname));
-    const drained = servicesOf(former.resources).flatMap((service) =>
-        service["drained"] === true ? asString(service["hostname"]) : [],
+    const drained = listAgents(SERVICES.list(former.resources)).flatMap((agent) =>
+        agent.drained === true ? agent.hostname : [],
     );
     const busy = agents.found.filter(({ agent, tasks }) => drained.includes(agent.hostname) && tasks.some(isActive));
     return [

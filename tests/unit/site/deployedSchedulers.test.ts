@@ -1,4 +1,5 @@
 /** An edit of how Marathon listens, which no `up` has applied yet. */
+import type { JsonObject } from "../../../common/json";
 import { withDeployedSchedulers } from "../../../site/deployed/schedulers";
 import type { SitePlan } from "../../../site/plan/types";
 
@@ -14,7 +15,7 @@ const deploy = ({ schedulers }: SitePlan) =>
         members.map((spec) => ({
             urn: "",
             type: "mesos:index:HostConfig",
-            inputs: JSON.parse(JSON.stringify(spec)) as {},
+            inputs: JSON.parse(JSON.stringify(spec)) as JsonObject,
         })),
     );
 

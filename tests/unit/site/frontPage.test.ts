@@ -16,11 +16,13 @@ test("every service with a page gets the links, and none restarts for them", () 
     expect(JSON.stringify(linked.map(({ units }) => units))).not.toContain(SITE_PAGES_FILE);
 });
 
-test("the page may only view roles, passes Metronome's firewall, and keeps its passwords to itself", () => {
+test("the page may only view roles and the tasks of jobs, passes Metronome's firewall, and keeps its passwords to itself", () => {
     const { cluster, masters, pools, services, firewalls = [] } = planOf(releaseSite());
     const acls = Object.entries(JSON.parse(textOf(masters.members, "/etc/mesos/acls.json")) as object);
     expect(acls.filter((acl) => JSON.stringify(acl).includes("front-page")).map(([action]) => action)).toEqual([
+        "view_frameworks",
         "view_roles",
+        "view_tasks",
     ]);
     expect(JSON.stringify(pools)).not.toContain("principal-front-page");
     expect(Object.values(services.frontPage[0]?.files ?? {}).filter(({ secrets }) => secrets.length > 0)).toMatchObject(
@@ -35,6 +37,14 @@ test("the page may only view roles, passes Metronome's firewall, and keeps its p
             `/etc/pulumi-mesos/firewall-${cluster}.nft`,
         ),
     ).toContain("# look up mesos-front-page");
+});
+
+test("it asks the site's load balancers", () => {
+    const { services } = planOf(releaseSite({ loadBalancer: { hosts: ["bm2"] } }));
+    expect(JSON.parse(textOf(services.frontPage, "/etc/pulumi-mesos/front-page.json"))).toMatchObject({
+        balancers: [expect.stringContaining(services.loadBalancer[0]?.connection.address ?? "none")],
+        metronome: { frameworkName: "metronome" },
+    });
 });
 
 test("security groups admit the audience to this port alone", () => {

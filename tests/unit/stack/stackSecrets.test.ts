@@ -51,7 +51,12 @@ test("the engine starts once for the operator's credential and the passwords", a
 test.each(["old", "new"])(
     "after an unfinished rotation, Marathon is asked with the %s password that it has",
     async (password) => {
-        const secured = planOf(changed({ marathon: { members: ["m1"], authentication: true } }));
+        const secured = planOf(
+            changed({
+                marathon: { members: ["bm1"], authentication: true },
+                frameworks: { marathon: { roles: ["services"] } },
+            }),
+        );
         const resource = (name: string, type: string, parts: object) => ({
             urn: `urn:pulumi:lab::p::t::${name}`,
             type,

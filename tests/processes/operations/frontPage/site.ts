@@ -103,7 +103,10 @@ export async function startSources(dir: string): Promise<Record<string, Server>>
     const shares = [{ role: "montecarlo", project: "validation-physics", cpus: 8, lostCoreSec: 0 }];
     const apps = [{ id: "/builds/store", instances: 1, tasksRunning: 1, tasks: [{ state: "TASK_RUNNING" }] }];
     return {
-        "masters port": await serveApi({ "/roles": { roles: ROLES } }, SECRETS["principal-front-page"]),
+        "masters port": await serveApi(
+            { "/slaves": { slaves: [] }, "/roles": { roles: ROLES } },
+            SECRETS["principal-front-page"],
+        ),
         "marathon port": await serveApi({ "/v2/apps": { apps }, "/v2/queue": { queue: [] } }, SECRETS["marathon-http"]),
         "metronome port": await serveApi({ "/v1/jobs": JOBS }),
         "workloads workQueue port": await servePage(

@@ -29,6 +29,16 @@ jest.mock("../../../../operations/diagnose/unitState", () => ({
 
 const RUN = "20261125032350wc8t9";
 const STOP = `/v1/jobs/db.nightly/runs/${RUN}/actions/stop`;
+const WEB = {
+    id: "/shop/web",
+    cmd: "serve",
+    instances: 2,
+    cpus: 8,
+    mem: 1024,
+    labels: { HAPROXY_GROUP: "external" },
+    portDefinitions: [{ port: 10_002, name: "default", protocol: "tcp" }],
+};
+const JOB = { id: "db.nightly", run: { cmd: "dump", cpus: 1, mem: 64, disk: 0 } };
 const site = new OnCallProject();
 const metronome = new AnsweringServer({});
 const balancer = new AnsweringServer({});
@@ -48,28 +58,20 @@ beforeAll(async () => {
         mkdirSync(join(site.folder, folder));
         writeFileSync(join(site.folder, folder, "one.json"), JSON.stringify(value));
     };
-    write("apps", { id: "/shop/web", cmd: "serve", instances: 2 });
-    write("jobs", { id: "db.nightly", run: { cmd: "dump", cpus: 1, mem: 64, disk: 0 } });
+    write("apps", WEB);
+    write("jobs", JOB);
 });
 afterAll(() => Promise.all([site.stop(), metronome.stop(), balancer.stop()]));
 
 const reportServing = (...obstacles: object[]) => ({
-    [REPORT_PATH]: { group: "external", apps: [{ app: "/shop/web", changedAt: "", obstacles }] },
+    [REPORT_PATH]: { group: "external", apps: [{ app: "/shop/web", changedAt: "", served: 0, obstacles }] },
 });
 
 function answer(slaves: object, tasks: readonly object[], activeRun: object, fields: object = {}): void {
     site.reset();
     balancer.answers = reportServing();
-    const labels = { HAPROXY_GROUP: "external" };
-    const web = app({
-        instances: 2,
-        tasksRunning: 2,
-        tasks: [task("w1"), task("w2")],
-        labels,
-        portDefinitions: [{ port: 10_000 }],
-        ...fields,
-    });
-    const job = { id: "db.nightly", activeRuns: [{ id: RUN, createdAt: new Date().toISOString(), ...activeRun }] };
+    const web = app({ ...WEB, tasksRunning: 2, tasks: [task("w1"), task("w2")], ...fields });
+    const job = { ...JOB, activeRuns: [{ id: RUN, createdAt: new Date().toISOString(), ...activeRun }] };
     Object.assign(site.master.answers, { "/slaves": slaves, "/tasks": { tasks }, GET_AGENTS: {} });
     Object.assign(site.marathon.answers, {
         "/v2/apps": { apps: [web] },
@@ -119,7 +121,7 @@ async function readFrontPage() {
     return collector.overview();
 }
 
-const toHtml = (problem: Problem): string => String(html`${formatProblem(problem)}`);
+const toHtml = (problem: Problem): string => html`${formatProblem(problem)}`.source;
 
 /** @param expected the code of each problem, with the names of its hosts and its work */
 async function expectEverywhere(...expected: string[][]): Promise<void> {
@@ -137,8 +139,10 @@ async function expectEverywhere(...expected: string[][]): Promise<void> {
     expect(overview.problemDetails.map(identify)).toEqual(expected);
     for (const problem of problemDetails) expect(statusPage).toContain(toHtml(problem));
     for (const problem of overview.problemDetails) expect(renderFrontPage(overview, 1)).toContain(toHtml(problem));
-    for (const name of ["w1", "/shop/web", "db.nightly"])
-        expect([name, (await run("why", name)).status]).toEqual([name, Number(expected.flat().includes(name))]);
+    for (const name of ["w1", "/shop/web", "db.nightly"]) {
+        const { status, stdout } = await run("why", name);
+        expect(`${status}: ${stdout}`).toMatch(expected.flat().includes(name) ? /^1/ : /^0/);
+    }
 }
 
 const active = { status: "ACTIVE", tasks: [{ id: NIGHTLY, status: "TASK_RUNNING" }] };

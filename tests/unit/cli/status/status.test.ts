@@ -274,7 +274,7 @@ test("a dead host is one problem, and so are the agents of a dead rack; services
     ]);
 });
 
-const LOST = "the quorum is lost. If the data is lost too, run `restore`, not `up`: docs/runbooks/rescue.md";
+const LOST = "the quorum is lost; if the data is lost too, run `restore`, not `up`: docs/runbooks/rescue.md";
 
 test.each<[string, string[]]>([
     ["leader follower follower", []],

@@ -18,9 +18,10 @@ test("Marathon behind a bastion of the site is read through it", async () => {
     const plan = {
         masters: { members, endpoints: [] },
         pools: [],
+        services: { loadBalancer: [] },
         schedulers: [{ kind: "marathon", members }],
     };
-    const access = { plan, passwords: new Map() } as unknown as SiteAccess;
+    const access = { plan, site: {}, passwords: new Map() } as unknown as SiteAccess;
     const servers = new SiteServers(access, { marathon: { urls: ["http://10.0.0.2:8080"] }, metronome: undefined });
     expect(await servers.listIds("app")).toEqual(["/shop/web"]);
     expect(dialPort).toHaveBeenCalledWith("10.0.0.2", 8080, expect.objectContaining({ jump }));

@@ -8,8 +8,8 @@ import "../../../../workloads";
 test("pending services and setup steps of this site name their hosts", () => {
     const service = (host: string, cluster: string, outputs: JsonObject) => ({
         urn: "",
-        type: "",
-        inputs: { host, cluster },
+        type: "mesos:index:HostConfig",
+        inputs: { host, cluster, service: { kind: "mesosAgent" }, rollout: { tier: "agents" } },
         outputs,
     });
     const environment = { [stepVariables.host]: "a2", [stepVariables.cluster]: "lab" };
@@ -17,7 +17,7 @@ test("pending services and setup steps of this site name their hosts", () => {
         service("a10", "lab", { __pending: { reason: "down" } }),
         service("a3", "lab", {}),
         service("b1", "other", { __pending: { reason: "down" } }),
-        { urn: "", type: "", inputs: { environment }, outputs: { stderr: "pending: down" } },
+        { urn: "", type: "command:local:Command", inputs: { environment }, outputs: { stderr: "pending: down" } },
     ];
     expect(listPendingHosts(resources, "lab")).toEqual(["a2", "a10"]);
 });

@@ -239,7 +239,7 @@ test("agents that were added, removed or drained are named", () => {
     const recorded = (hostname: string, drained = false) => ({
         urn: "",
         type: "mesos:index:HostConfig",
-        inputs: { service: { kind: "mesosAgent", hostname, drained } },
+        inputs: { host: hostname, rollout: { tier: "agents" }, service: { kind: "mesosAgent", hostname, drained } },
     });
     const states = {
         former: { resources: [recorded("bm1", true), recorded("bm2")], isComplete: true },
