@@ -58,9 +58,9 @@ export const probeClient: ProbeClient = {
         if (domain !== undefined)
             return (await askNameServer(target, { type: "SOA", name: domain }))?.rcode === "NOERROR";
         const url = `http://${joinHostPort(target)}${healthPath}`;
-        const response = await probeInTurn(target, () => sendRequest(url, { route }, TIMEOUT_MS)).catch(
-            () => undefined,
-        );
+        // CCTools' catalog ends its lines without CR.
+        const send = () => sendRequest(url, { route, insecureHTTPParser: true }, TIMEOUT_MS);
+        const response = await probeInTurn(target, send).catch(() => undefined);
         return response?.destroy().statusCode === 200;
     },
 };

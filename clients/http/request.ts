@@ -28,6 +28,8 @@ export interface HttpRequest extends Pick<ConnectionOptions, "ca" | "cert" | "ke
     /** For a proxy, or to keep a direct connection. @default - none is kept: the server might close it just as a POST is sent */
     readonly agent?: Agent;
     readonly signal?: AbortSignal;
+    /** Accepts an answer whose lines end without CR. @default false */
+    readonly insecureHTTPParser?: boolean;
     /** Called now and then until the answer begins. If it resolves, the server is busy, and its silence does not count. */
     readonly checkLife?: () => Promise<unknown>;
 }
