@@ -18,7 +18,7 @@ import { explainChecks } from "../../../provider/resources/marathonChecks";
 import type { SitePlan } from "../../../site";
 import type { NamedAgent } from "../../../site/plan/types";
 import { AnsweringServer } from "../../fakes/answers";
-import { servicesWith } from "../../fakes/services";
+import { servicesWith } from "../../fakes/plannedServices";
 import { readHostStatus } from "./status/samples";
 
 jest.mock("../../../operations/rescue/hosts", () => ({

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { readServerExpiry } from "../../../../operations/observe/status/expiries";
 import type { HostSpec, SitePlan } from "../../../../site";
 import { Authority } from "../../../fakes/authority";
-import { servicesWith } from "../../../fakes/services";
+import { servicesWith } from "../../../fakes/plannedServices";
 import { readHostStatus } from "./samples";
 
 const mockFolder = mkdtempSync(join(tmpdir(), "bastion-"));

@@ -2,7 +2,7 @@
 import { formatTable } from "../../../../cli/status/table";
 import { type Reach, testReach } from "../../../../clients/ssh/reach";
 import type { SitePlan } from "../../../../site";
-import { servicesWith } from "../../../fakes/services";
+import { servicesWith } from "../../../fakes/plannedServices";
 import { readHostStatus } from "./samples";
 
 jest.mock("../../../../clients/ssh/reach");

@@ -18,7 +18,7 @@ import type { HostSpec, SitePlan } from "../../../../site";
 import { Authority } from "../../../fakes/authority";
 import { liveAgents } from "../../../fakes/completeAnswers";
 import { bigSite, readHostStatus } from "./samples";
-import { servicesWith } from "../../../fakes/services";
+import { servicesWith } from "../../../fakes/plannedServices";
 
 const servers: (Server | TcpServer)[] = [];
 const listen = async (server: Server | TcpServer): Promise<number> => {

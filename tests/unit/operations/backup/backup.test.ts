@@ -17,7 +17,7 @@ import { addMembers, type RescueContext, type RescueSite } from "../../../../ope
 import { openSiteStore } from "../../../../operations/rescue/siteStore";
 import { backUpDeployed } from "../../../../operations/backup/stateBackup";
 import type { SiteStack } from "../../../../stack/siteStack";
-import { servicesWith } from "../../../fakes/services";
+import { servicesWith } from "../../../fakes/plannedServices";
 import { serviceInputs } from "../../../support/serviceInputs";
 
 function mockOnly(path: string, ...names: string[]): object {

@@ -28,7 +28,7 @@ import {
     snapshot,
     volume,
 } from "./dataSamples";
-import { servicesWith } from "../../../fakes/services";
+import { servicesWith } from "../../../fakes/plannedServices";
 
 jest.mock("../../../../operations/restore/catchUp/compare", () => ({ readWork: jest.fn() }));
 jest.mock("../../../../operations/restore/catchUp/holds", () => ({ controlHolds: jest.fn(), surveyHolds: jest.fn() }));

@@ -9,7 +9,7 @@ import { inspectSite } from "../../../../operations/restore/phases/prepare";
 import type { RestoreOptions } from "../../../../operations/restore/restorePlan";
 import type { RescueContext } from "../../../../operations/rescue/site";
 import { completeSite } from "../../../../operations/restore/verify";
-import { servicesWith } from "../../../fakes/services";
+import { servicesWith } from "../../../fakes/plannedServices";
 
 jest.mock("../../../../operations/restore/claims");
 jest.mock("../../../../operations/rescue/hosts");

@@ -18,7 +18,7 @@ import { needsHolds, type RestoreOptions, type RestorePlan } from "../../../../o
 import type { RescueContext } from "../../../../operations/rescue/site";
 import { findMissingSettings } from "../../../../operations/restore/verify";
 import { Steps } from "../../../support/steps";
-import { servicesWith } from "../../../fakes/services";
+import { servicesWith } from "../../../fakes/plannedServices";
 
 function mockFunctions(...names: string[]): object {
     return Object.fromEntries(names.map((name) => [name, jest.fn()]));
