@@ -5,27 +5,28 @@ import { asNumber, asString, objectsIn } from "../common/json";
 
 export const ENDED_PATH = "/ended.json";
 const TIMEOUT_MS = 2000;
+const CAUSES = ["memory", "disk", "eviction"] as const;
 
 export interface EndedWorker {
-    /** The name of its agent in Mesos. */
-    readonly host: string;
-    /** The agent's IP address. @default - unknown */
-    readonly address?: string | undefined;
-    /** When Mesos reported the end, in milliseconds since 1970. The worker's connection may close some seconds earlier. */
+    /** Of its Mesos task. Its jobs have it in `WORKER_ID`. */
+    readonly id: string;
+    /** When Mesos reported the end, in milliseconds since 1970. */
     readonly timeMs: number;
     /** Completes "its worker ended: ", e.g. "it was evicted for the app /web". */
     readonly reason: string;
+    /** The limit that it has exceeded, or that the framework has evicted it. @default - any other end */
+    readonly cause?: (typeof CAUSES)[number] | undefined;
 }
 
 async function askMember(url: string, project: string): Promise<EndedWorker[]> {
     const path = `${ENDED_PATH}?project=${encodeURIComponent(project)}`;
     const { response, text } = await requestText(joinUrl(url, path), { headers: {} }, TIMEOUT_MS);
     if (response.statusCode !== 200) throw new Error(`${url} does not lead`);
-    return objectsIn(JSON.parse(text)).map(({ host, address, timeMs, reason }) => ({
-        host: asString(host),
-        address: asString(address) || undefined,
+    return objectsIn(JSON.parse(text)).map(({ id, timeMs, reason, cause }) => ({
+        id: asString(id),
         timeMs: asNumber(timeMs),
         reason: asString(reason),
+        cause: CAUSES.find((known) => known === cause),
     }));
 }
 

@@ -1417,13 +1417,13 @@ export type SiteDeclaration = {
             pools?: Array<string> | undefined;
             /** Interval at which managers are asked for their tasks, in seconds. Allowed: 1 or more. @default 1 */
             pollSec?: number | undefined;
-            /** Sizes of workers, the smallest first. */
-            sizes: Array<{
+            /** Sizes of workers for your own managers, the smallest first. Those of a campaign have the size of its tasks. */
+            sizes?: Array<{
                 /** Name of the size, for pages and metrics. */
                 name: string;
                 /** Cores that the worker offers to Work Queue. Allowed: 1 or more. @default 1 */
                 cores?: number | undefined;
-                /** CPUs that Mesos reserves for the worker. Default: as many as `cores`. Allowed: more than 0. */
+                /** CPUs that Mesos reserves for the worker. Default: as many as `cores`. Campaigns follow the ratio of the first size. Allowed: more than 0. */
                 cpus?: number | undefined;
                 /** Memory for tasks; the worker itself gets 64 MiB more; MiB. Allowed: 1 or more. */
                 memMiB: number;
@@ -1431,7 +1431,7 @@ export type SiteDeclaration = {
                 diskMiB: number;
                 /** GPUs. Allowed: 0 or more. @default 0 */
                 gpus?: number | undefined;
-            }>;
+            }> | undefined;
             /** Limits for all workers together. Default: as much as Mesos offers. */
             ceiling?: {
                 /** Number of workers. Allowed: 0 or more. */
@@ -1780,7 +1780,7 @@ export type SiteDeclaration = {
             owners?: Array<string> | undefined;
             /** Programs and data that are copied into the folder of each task. A relative path names a text or binary file of up to 1 MiB in the project's folder, an absolute one a file on the host. */
             files?: Array<string> | undefined;
-            /** Resources of one task. At least one size of workers must be large enough. */
+            /** Resources of one task. It runs alone on a worker of this size, and fails if it uses more memory or disk space. */
             resources?: {
                 /** Cores. Allowed: 1 or more. @default 1 */
                 cores?: number | undefined;
@@ -1892,7 +1892,7 @@ export type SiteDeclaration = {
             owners?: Array<string> | undefined;
             /** Programs and data that are copied into the folder of each task. A relative path names a text or binary file of up to 1 MiB in the project's folder, an absolute one a file on the host. */
             files?: Array<string> | undefined;
-            /** Resources of one task. At least one size of workers must be large enough. */
+            /** Resources of one task. It runs alone on a worker of this size, and fails if it uses more memory or disk space. */
             resources?: {
                 /** Cores. Allowed: 1 or more. @default 1 */
                 cores?: number | undefined;

@@ -57,7 +57,7 @@ function formatTask({
             .filter(({ peak, declared }) => peak > declared)
             .map(
                 ({ what, field }) =>
-                    `warning: the site may end a task that uses this much ${what}; raise resources.${field}`,
+                    `warning: the site ends a task that uses this much ${what}; raise resources.${field}`,
             ),
     ].join("\n  ");
 }

@@ -13,7 +13,6 @@ workloads:
   workQueue:
     catalog: {hosts: [bm3]}
     members: [bm1]
-    sizes: [{name: simulation, cores: 1, memMiB: 2000, diskMiB: 5000}]
     ceiling: {workers: 4}
   productions:
     minbias:

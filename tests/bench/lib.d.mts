@@ -46,7 +46,7 @@ export interface PartResult {
 export const projectDir: string;
 export const RELEASE: string;
 export function openRelease(): Promise<Commit>;
-export function scratch(name: string): string;
+export function scratch(name: string, parent?: string): string;
 export function bundle(entry: string, outfile: string): string;
 export function measure(file: string, args: readonly string[], options?: MeasureOptions): Promise<Measured>;
 export function takeTurns<Name extends string>(

@@ -29,8 +29,8 @@ const temporary = [];
 const children = new Set();
 
 /** A directory that goes away with this process. */
-export function scratch(name) {
-    const dir = mkdtempSync(join(tmpdir(), `pulumi-mesos-bench-${name}-`));
+export function scratch(name, parent = tmpdir()) {
+    const dir = mkdtempSync(join(parent, `pulumi-mesos-bench-${name}-`));
     temporary.push(dir);
     return dir;
 }

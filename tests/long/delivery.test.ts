@@ -55,7 +55,7 @@ function addDeliveries(site: Site): void {
         statusPort: 9181,
         inputs: ["/etc/passwd", "/etc/group", "/etc/hosts", "/etc/debian_version"],
         retries: 0,
-        resources: { memMiB: 60, diskMiB: 60 },
+        resources: { memMiB: 80, diskMiB: 200 },
         requires: { onWorkers: { paths: [RELEASE] } },
         stages: [{ name: "use", kind: "each", command: `test -s {input}; ${useRelease(RELEASE)} >{output}` }],
     };
@@ -131,7 +131,7 @@ function addChain(site: Site, host: string, backup: object): void {
         follow: { source: "greeting", tags: "v*", everySec: 2 },
         waitFor: ["physics"],
     };
-    const common = { host: AGENTS[0], release: "tagged", resources: { memMiB: 60, diskMiB: 60 } };
+    const common = { host: AGENTS[0], release: "tagged", resources: { memMiB: 80, diskMiB: 200 } };
     const stages = [
         { name: "use", kind: "each", command: "test -s {input}; cat $TOP_ROOT/share/top.txt >{output}" },
         { name: "compare", kind: "each", command: "diff -s {reference} {input} >{output}", verdict: true },

@@ -25,7 +25,7 @@ function declareOn(host: string, isSaved = true): void {
         addWork(site, 0, 3);
         const { workQueue } = site["workloads"] as { workQueue: object };
         const command = "sleep 3; echo {seed} $(date +%s.%N) >{output}";
-        const pilot = { host, jobs: JOBS, eventsPerJob: 1, seed: 1, command, resources: { memMiB: 60, diskMiB: 60 } };
+        const pilot = { host, jobs: JOBS, eventsPerJob: 1, seed: 1, command, resources: { memMiB: 80, diskMiB: 200 } };
         const sizes = { small: { cpus: 0.5, memMiB: 256, diskMiB: 300 } };
         const builds = {
             store: { host, dir: STORE_DIR, freeMiB: 50, memMiB: 160 },

@@ -79,7 +79,7 @@ function declareSite(): void {
                     seed: 1,
                     retries: 1,
                     command,
-                    resources: { memMiB: 60, diskMiB: 60 },
+                    resources: { memMiB: 80, diskMiB: 200 },
                 },
             },
         };

@@ -41,7 +41,7 @@ function declareProductions(both: boolean): void {
         const { workQueue, productions } = site["workloads"] as Record<string, Record<string, unknown>>;
         const command = `python3 simulate.py {seed} {events} {output} ${TASK}`;
         // In one piece: between two chunks nothing is wanted.
-        const endless = { command, chunk: JOBS, resources: { memMiB: 50, diskMiB: 60 } };
+        const endless = { command, chunk: JOBS, resources: { memMiB: 64, diskMiB: 200 } };
         const first = { ...(productions?.["e2e"] as object), ...endless };
         const second = { ...first, port: 9125, statusPort: 9182, seed: 100_000 };
         const roles = { steady: "production-e2e", urgent: "production-urgent" };

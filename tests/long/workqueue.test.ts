@@ -94,7 +94,7 @@ test("a job of one campaign can neither read another's credential nor take its t
         eventsPerJob: 1,
         retries: 0,
         allowIdenticalResults: true,
-        resources: { memMiB: 60, diskMiB: 60 },
+        resources: { memMiB: 80, diskMiB: 200 },
     };
     const productions = {
         // An agent has room for three workers, so each agent gets one of these seven, and two places are left.
@@ -297,6 +297,23 @@ test("a worker that hangs does not outlive its manager", async () => {
     expect((await leader())?.report.lastError).toContain("the worker hung");
 });
 
+test("jobs that share an agent have their own /tmp and $HOME, on workers of their size", async () => {
+    const command = [
+        "echo {seed} | tee -a /tmp/card >>~/card; sleep 2",
+        "echo $(cat /tmp/card ~/card) $(ls -A /tmp) $WORKER_SIZE $(stat -c %u /etc) >{output}",
+    ].join("; ");
+    declareWork(12, 5, (site) => {
+        const { productions } = site["workloads"] as { productions: { e2e: object } };
+        Object.assign(productions.e2e, { command, retries: 0, resources: { memMiB: 70, diskMiB: 50 } });
+    });
+    await up();
+    await finished("production", 240);
+    const results = await on(MANAGERS, "cat /var/lib/mesos-campaign/production-e2e/current/results/*");
+    // In a user namespace, /etc would belong to nobody: Mesos itself has mounted /tmp.
+    const lines = Array.from({ length: 12 }, (_, job) => `${SEED + job} ${SEED + job} card 1c-70m-50d-0g 0\n`);
+    expect(results).toBe(lines.join(""));
+});
+
 test("a job that exceeds its memory fails after its retries, and the page names the cause", async () => {
     declareWork(2, 5, (site) => {
         const { productions } = site["workloads"] as { productions: { e2e: object } };
@@ -314,5 +331,5 @@ test("a job that exceeds its memory fails after its retries, and the page names 
     );
     expect(tasks).toMatchObject({ done: 1, failed: 1 });
     expect(troubles).toContainEqual(expect.stringContaining("1 task has run out of memory (job-000001)"));
-    expect((await tryVerb("why", "production/e2e")).stdout).toContain("mesos-workqueue: out of memory");
+    expect((await tryVerb("why", "production/e2e")).stdout).toContain("(out of memory)");
 });

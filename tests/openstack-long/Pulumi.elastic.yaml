@@ -54,4 +54,4 @@ config:
           seed: 1
           # The test decides when the jobs end.
           command: "timeout 1800 sh -c 'until test -e /etc/elastic-finish; do sleep 1; done' && echo {seed} {events} > {output}"
-          resources: {memMiB: 60, diskMiB: 60}
+          resources: {memMiB: 80, diskMiB: 200}

@@ -2,7 +2,6 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { makeAuthority, makeCertificate } from "../../clients/x509/issue";
@@ -39,7 +38,8 @@ async function end(child: ChildProcess | undefined, signal: NodeJS.Signals): Pro
 }
 
 export class CampaignBed {
-    public readonly dir = mkdtempSync(join(tmpdir(), "campaign-"));
+    /** Jobs on the framework's workers do not see the machine's /tmp. */
+    public readonly dir = mkdtempSync("/var/tmp/campaign-");
     public log = "";
     private program: ChildProcess | undefined;
     private readonly workers = new Map<string, ChildProcess>();
@@ -136,13 +136,14 @@ export class CampaignBed {
         for (const pid of stdout.split("\n").filter(Boolean)) spawnSync("kill", ["-KILL", pid]);
     }
 
-    /** Starts a worker, which tries to connect once a second, and another whenever it exits. Tasks see `$BED`. */
-    public addWorker(host = "a", cores = 2, environment: NodeJS.ProcessEnv = {}): void {
+    /** Starts a host's workers. Each tries to connect once a second, and is replaced whenever it exits. Tasks see `$BED`. */
+    public addWorker(host = "a", count = 2, environment: NodeJS.ProcessEnv = {}): void {
         mkdirSync(this.path(host), { recursive: true });
         const hosts = this.write(`${host}.hosts`, `127.0.0.1 localhost\n192.0.2.1 ${host}\n`);
-        const size = `--cores ${cores} --memory ${2000 * cores} --disk 5000 --gpus 0`;
+        const size = "--cores 2 --memory 2000 --disk 5000 --gpus 0";
         const worker = `${this.bin}/work_queue_worker --single-shot -b 1 ${size} -P ../password -s . 127.0.0.1 ${this.port}`;
-        const script = `hostname ${host} && mount --bind ${hosts} /etc/hosts && for n in $(seq 2000); do ${worker}; sleep 0.2; done`;
+        const repeat = `for n in $(seq 2000); do ${worker}; sleep 0.2; done`;
+        const script = `hostname ${host} && mount --bind ${hosts} /etc/hosts && for place in $(seq ${count}); do ${repeat} & done; wait`;
         const env = {
             ...process.env,
             BED: this.dir,

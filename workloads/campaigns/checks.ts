@@ -5,8 +5,7 @@ import { checkName, reportUnknownName } from "../../site/checks/names";
 import type { CheckInput, Report } from "../../site/checks/report";
 import { formatPath } from "../../site/fieldPath";
 import type { SiteConfig } from "../../site/schema";
-import { configFaults, projectPattern, sizeFor } from "../workQueue/program/settings";
-import { describeTaskSize } from "../workQueue/program/sizes";
+import { configFaults, projectPattern } from "../workQueue/program/settings";
 import { describeWorkerEnvironment } from "../workQueue/program/workerEnvironment";
 import { checkCommand } from "./commandChecks";
 import {
@@ -18,21 +17,12 @@ import {
     listCampaigns,
 } from "./plan";
 import { checkCvmfsPaths } from "./prerequisites";
-import { type Resources, type Work } from "./program/settings";
+import type { Work } from "./program/settings";
 import { workFaults } from "./program/faults";
 import { listStages } from "./program/stages";
 import { checkCredentials } from "./encryption";
 import { checkSeeds } from "./seeds";
 import { checkOwnWorkers } from "./separation";
-
-/** The resources of each kind of task, by the path that declares them. */
-const listTaskResources = (path: string, work: Work): Map<string, Resources> =>
-    new Map(
-        listStages(work).map(({ path: stagePath, resources }) => [
-            `${path}.${resources === work.resources ? "" : stagePath}resources`,
-            resources,
-        ]),
-    );
 
 const isPatternValid = ({ projects }: { readonly projects: string }): boolean =>
     configFaults({ projects }).every((fault) => fault.path[0] !== "projects");
@@ -77,14 +67,6 @@ function checkCampaign({ kind, name, config }: DeclaredCampaign, site: SiteConfi
             value: workQueue.projects,
             fix: "let workloads.workQueue.projects match this name",
         });
-    const sizes = workQueue.sizes.map((size) => ({ ...size, cpus: size.cpus ?? size.cores }));
-    for (const [field, resources] of listTaskResources(path, work))
-        if (sizeFor(resources, sizes) === undefined)
-            report.addError("CAMPAIGN_SIZE", field, "no size of workers is large enough for such a task", {
-                value: resources,
-                allowed: `what fits into ${sizes.map((size) => `${size.name} (${describeTaskSize(size)})`).join(" or ")}`,
-                fix: "declare smaller `resources`, or add a size to workloads.workQueue.sizes",
-            });
 }
 
 function checkFolders(site: SiteConfig, report: Report): void {
@@ -126,6 +108,18 @@ function checkImages(site: SiteConfig, report: Report): void {
     }
 }
 
+/** A campaign's worker empties its /tmp before each task. */
+function checkVolumes(site: SiteConfig, report: Report): void {
+    if (listCampaigns(site).length === 0) return;
+    site.workloads.workQueue?.volumes.forEach(({ host, container = host }, index) => {
+        if (/^\/tmp(\/|$)/.test(normalize(container)))
+            report.addError("CAMPAIGN_VOLUME", `workloads.workQueue.volumes[${index}]`, "each job has its own /tmp", {
+                value: container,
+                fix: "mount it elsewhere with `container`",
+            });
+    });
+}
+
 /** Checks `workloads.validations` and `workloads.productions`. */
 export function checkCampaigns({ site }: CheckInput, report: Report): void {
     for (const campaign of listCampaigns(site)) {
@@ -136,5 +130,6 @@ export function checkCampaigns({ site }: CheckInput, report: Report): void {
     checkSeeds(site, report);
     checkFolders(site, report);
     checkImages(site, report);
+    checkVolumes(site, report);
     checkCvmfsPaths(site, report);
 }

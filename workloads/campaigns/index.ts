@@ -32,6 +32,7 @@ import { checkUsedSeeds, recordSeeds } from "./seeds";
 import { chooseWorkers, findSharedWorkers } from "./separation";
 import { checkStarvation } from "./starvation";
 import { reportCampaign } from "./status";
+import { listCampaignTasks } from "./tasks";
 
 function listData(site: SiteConfig): WorkloadData[] | undefined {
     const user = site.workloads.workQueue?.systemUser;
@@ -107,6 +108,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
         releases,
         secrets,
         siteFiles,
+        tasks: listCampaignTasks(site),
         data: listData(site),
     };
 }

@@ -171,6 +171,15 @@ const listHostNames = ({ site, hosts }: Pick<PlanContext, "site" | "hosts">): Re
             .map(({ address, name }) => [address, name]),
     );
 
+/** Of the agents that get workers. @returns undefined if this stack has none */
+function findLargestDiskMiB({ pools }: SiteConfig, workQueue: WorkQueueConfig): number | undefined {
+    const sizes = Object.entries(pools)
+        .filter(([name]) => workQueue.pools?.includes(name) ?? true)
+        .flatMap(([, pool]) => [pool, ...Object.values(pool.overrides)])
+        .map(({ resources }) => resources?.diskMiB ?? 0);
+    return Math.max(0, ...sizes) || undefined;
+}
+
 function planCampaign(
     campaign: DeclaredCampaign,
     workQueue: WorkQueueConfig,
@@ -206,7 +215,7 @@ function planCampaign(
         python: cctools && cctoolsProgram(cctools, "python3"),
         replaceWorkerSec: workQueue.idleSec + WORKER_START_SEC,
         address: host.address,
-        workerDiskMiB: Math.max(...workQueue.sizes.map(({ diskMiB }) => diskMiB)),
+        workerDiskMiB: findLargestDiskMiB(site, workQueue),
         frameworkUrls: workQueueUrls(workQueue, hosts),
         port,
         statusPort,

@@ -8,10 +8,9 @@ import { schedulerRole } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
 import { listNeeds } from "../../site/workloads/workload";
 import type { WorkQueueConfig } from "../workQueue/plan";
-import { roleOfProject, takesTurns } from "../workQueue/program/settings";
-import { sizeFor, tasksPerWorker } from "../workQueue/program/sizes";
-import { demandOfWorker } from "../workQueue/tasks";
+import { takesTurns } from "../workQueue/program/settings";
 import { campaignProjectName, type DeclaredCampaign, listCampaigns } from "./plan";
+import { demandOfCampaign } from "./tasks";
 
 interface Rival {
     readonly name: string;
@@ -23,25 +22,13 @@ interface Rival {
 const KEYS = ["cpus", "memMiB", "diskMiB"] as const;
 
 /** One worker of a campaign; `instances` is the most that it can have. */
-function findWorkers(
-    site: SiteConfig,
-    queue: WorkQueueConfig,
-    { kind, name, config }: DeclaredCampaign,
-): Demand | undefined {
-    const size = sizeFor(
-        config.resources,
-        queue.sizes.map((one) => ({ ...one, cpus: one.cpus ?? one.cores })),
-    );
-    if (size === undefined) return undefined;
-    const role = roleOfProject({ role: schedulerRole(site, queue), roles: queue.roles })(
-        campaignProjectName(kind, name),
-    );
-    const worker = demandOfWorker(queue, size, role);
+function findWorkers(site: SiteConfig, queue: WorkQueueConfig, campaign: DeclaredCampaign): Demand {
+    const { config } = campaign;
+    const worker = demandOfCampaign(site, queue, campaign);
     const jobs = "jobs" in config ? Math.min(config.jobs, config.chunk ?? Infinity) : 1;
-    const limits: Partial<Demand>[] = [queue.ceiling, site.quotas[role]?.limits ?? {}];
+    const limits: Partial<Demand>[] = [queue.ceiling, site.quotas[worker.role]?.limits ?? {}];
     const bounds = limits.flatMap((limit) => KEYS.map((key) => Math.floor((limit[key] ?? Infinity) / worker[key])));
-    const needed = Math.ceil(jobs / tasksPerWorker(config.resources, size));
-    return { ...worker, instances: Math.min(needed, queue.ceiling.workers ?? Infinity, ...bounds) };
+    return { ...worker, instances: Math.min(jobs, queue.ceiling.workers ?? Infinity, ...bounds) };
 }
 
 /** The fewest workers that leave no agent with room for the rival; Infinity if they cannot, or if none has room anyway. */
@@ -66,7 +53,9 @@ function countBlockers(site: SiteConfig, queue: WorkQueueConfig, worker: Demand,
 function listRivals({ site, items, jobs }: DeclaredWork): Rival[] {
     const jobRole = site.metronome === undefined ? "*" : schedulerRole(site, site.metronome);
     const reserving = Object.values(site.reservations).map(({ role }) => role);
-    const tasks = listNeeds(site, "tasks").filter(({ path }) => !path.startsWith("workloads.workQueue"));
+    const tasks = listNeeds(site, "tasks").filter(
+        ({ path }) => !/^workloads\.(workQueue|productions|validations)\b/.test(path),
+    );
     return [
         ...jobs.map(({ definition, pools }) => ({
             name: `job ${definition.id}`,
@@ -86,22 +75,20 @@ export function checkStarvation(work: DeclaredWork, report: DefinitionReport): v
     const { site } = work;
     const { workQueue: queue } = site.workloads;
     if (queue === undefined) return;
-    const campaigns = listCampaigns(site).flatMap((campaign) => {
+    const campaigns = listCampaigns(site).map((campaign) => {
         const { kind, name, config } = campaign;
         const source = "inputsFrom" in config ? config.inputsFrom : undefined;
         const follows = source && campaignProjectName("productions", source);
         const demand = findWorkers(site, queue, campaign);
         const path = formatPath(["workloads", kind, name]);
-        return demand === undefined
-            ? []
-            : { kind, path, follows, name: campaignProjectName(kind, name), demand, pools: queue.pools };
+        return { kind, path, follows, name: campaignProjectName(kind, name), demand, pools: queue.pools };
     });
     for (const { kind, path, name, demand: worker } of campaigns) {
         if (kind !== "productions" || queue.filling?.roles.includes(worker.role) === true) continue;
         const isLarger = ({ demand }: Rival): boolean => KEYS.some((key) => demand[key] > worker[key]);
         // A production always passes workers on, but only one for one, and never its last.
         const getsNoTurn = (rival: Rival): boolean =>
-            isLarger(rival) || countBlockers(site, queue, worker, rival) === 1;
+            rival.demand.cpus > worker.cpus || countBlockers(site, queue, worker, rival) === 1;
         const otherCampaigns = takesTurns(queue)
             ? []
             : campaigns.filter((other) => other.name !== name && other.follows !== name && getsNoTurn(other));

@@ -58,7 +58,12 @@ const workQueueSchema = z
         filling: fillingSchema.optional(),
         pools: z.array(z.string()).min(1).optional().describe("Pools whose agents run workers. Default: all."),
         pollSec: durationSec("Interval at which managers are asked for their tasks", 1),
-        sizes: z.array(sizeSchema).min(1).describe("Sizes of workers, the smallest first."),
+        sizes: z
+            .array(sizeSchema)
+            .default([])
+            .describe(
+                "Sizes of workers for your own managers, the smallest first. Those of a campaign have the size of its tasks.",
+            ),
         ceiling: ceilingSchema.default({}),
         idleSec: durationSec("Time after which a worker without tasks exits", 30),
         lifeSec: z

@@ -5,6 +5,7 @@ import type { SiteConfig } from "../../site/schema";
 import type { MissingTasks } from "../../site/workloads/needs";
 import type { WorkQueueStatus } from "./program/report";
 import { roleOfProject } from "./program/settings";
+import { findSize, withCpus } from "./program/sizes";
 import { demandOfWorker } from "./tasks";
 
 /** Workers that the backlog needs, within the framework's ceiling. */
@@ -18,7 +19,7 @@ export function listMissingWorkers(
     const ranges = config.pools?.flatMap((pool) => site.pools[pool]?.hosts ?? []);
     const hosts = ranges && expandNames(ranges, "").map(({ name }) => name);
     return missing.flatMap(({ project, size: sizeName, count }) => {
-        const size = config.sizes.find(({ name }) => name === sizeName);
+        const size = findSize(sizeName, config.sizes.map(withCpus));
         if (size === undefined || count === 0) return [];
         const demand = { ...demandOfWorker(config, size, roleOf(project)), instances: count };
         return [

@@ -83,7 +83,9 @@ export class Agents {
                 update: { status: { task_id: id, agent_id: agentId, state, message } },
             });
         const log = openSync(join(sandbox, "output"), "w");
-        const script = `hostname ${agent.name} && (${command?.value ?? ""}); exit`;
+        // As Mesos does for the volume of a campaign's worker.
+        const mountTmp = `mkdir ${sandbox}/tmp && mount --bind ${sandbox}/tmp /tmp`;
+        const script = `hostname ${agent.name} && ${mountTmp} && (${command?.value ?? ""}); exit`;
         agent.freeCpus -= 1;
         spawn("unshare", [...NAMESPACES, "sh", "-c", script], { env, stdio: ["ignore", log, log] }).once(
             "exit",

@@ -93,7 +93,8 @@ export function measurePart(bins: { readonly cctools7: string; readonly htcondor
     const program = bundle("tests/bench/dispatch/trial.ts", join(scratch("programs"), "trial.js"));
     const campaign = join(projectDir, "bin/programs/mesos-campaign.js");
     const run = <Name extends keyof Trials>(name: Name, bin: string): Result<Name> => {
-        const cwd = scratch("trial");
+        // Jobs do not see the machine's /tmp.
+        const cwd = scratch("trial", "/var/tmp");
         const command = [process.execPath, program, name, bin, campaign];
         // Not under measure.py, whose samples of thousands of processes would take a core.
         execFileSync("unshare", [...NAMESPACES, "sh", "-c", START, "trial", ...command], {

@@ -35,10 +35,10 @@ export async function beFramework(master: string, bin: string): Promise<void> {
         user: "root",
         catalogs: [CATALOG],
         passwordFile: resolve("password"),
+        managersFile: resolve("managers.json"),
         passwordFileOnAgents: resolve("password"),
     };
-    const sizes = [{ name: "small", memMiB: 2000, diskMiB: 1000 }];
-    const config = readConfig(JSON.stringify({ ...settings, sizes, worker: join(bin, "work_queue_worker") }));
+    const config = readConfig(JSON.stringify({ ...settings, worker: join(bin, "work_queue_worker") }));
     const parts = { config, masters: new MastersList([master]), store: new MemoryIdStore(), password: PASSWORD };
     const framework = new WorkQueueFramework({
         ...parts,
@@ -63,11 +63,19 @@ export async function startSite(
     start("catalog.log", join(bin, "catalog_server"), "--port=9097", "--update-host=127.0.0.1", "--history=history");
     // A manager whose first report is lost sends the next one after a minute.
     await sleep(1000);
+    writeFileSync("managers.json", JSON.stringify({ "production-bench": { host: "127.0.0.1", port: 9123 } }));
     const framework = fork(process.argv[1] ?? "", ["framework", master.address, bin]);
     mkdirSync("campaign");
     writeFileSync("password", PASSWORD, { mode: 0o600 });
     const settings = {
-        ...{ name: "bench", dir: resolve("campaign"), catalogs: [CATALOG], port: 9123, statusPort: 9180 },
+        ...{
+            name: "bench",
+            dir: resolve("campaign"),
+            catalogs: [CATALOG],
+            address: "127.0.0.1",
+            port: 9123,
+            statusPort: 9180,
+        },
         ...{ python: join(bin, "python3"), passwordFile: resolve("password"), replaceWorkerSec: 55 },
         work: { kind: "production", eventsPerJob: 1, seed: 1, ...production },
     };

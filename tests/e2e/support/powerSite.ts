@@ -92,7 +92,7 @@ const workloads = {
             eventsPerJob: 20_000,
             seed: 1,
             command: `while [ -e ${HOLD} ]; do sleep 1; done; sleep 1; seq {seed} {events} >{output}`,
-            resources: { memMiB: 60, diskMiB: 60 },
+            resources: { memMiB: 80, diskMiB: 200 },
         },
     },
     builds: {

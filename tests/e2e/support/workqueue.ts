@@ -37,7 +37,7 @@ export function addWork(site: Site, jobs: number, workers = 5): void {
     for (const pool of Object.values(site.pools)) {
         pool["packages"] = ["coop-computing-tools"];
     }
-    const small = { memMiB: 60, diskMiB: 60 };
+    const small = { memMiB: 80, diskMiB: 200 };
     const file = (name: string): string => `${source}/${name}`;
     site["workloads"] = {
         workQueue: {

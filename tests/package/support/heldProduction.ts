@@ -9,7 +9,7 @@ const [JOBS, FINISHED] = [30, 14];
 const { pools, frameworks } = baseSite();
 const waits = `[ {job} -le ${FINISHED} ] || until [ -e /srv/go ]; do sleep 1; done`;
 const pilot = {
-    ...{ host: MANAGERS, jobs: JOBS, chunk: 10, eventsPerJob: 1, seed: 1, resources: { memMiB: 20, diskMiB: 20 } },
+    ...{ host: MANAGERS, jobs: JOBS, chunk: 10, eventsPerJob: 1, seed: 1, resources: { memMiB: 80, diskMiB: 200 } },
     // A repeated job would have another result.
     command: `${waits}; echo {seed} $(date +%s%N) >{output}`,
 };

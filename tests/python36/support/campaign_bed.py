@@ -15,7 +15,6 @@ from campaign_manager.record import Reader
 from campaign_manager.run import Run
 
 MIB = 2**20
-LEAVING = "leaving"
 
 
 def make_stage(name: str, kind: str, **more: Any) -> Dict[str, Any]:
@@ -35,7 +34,6 @@ def make_settings(jobs: int, fan_in: int = 0, **more: Any) -> Dict[str, Any]:
         "production": {"jobs": jobs, "seed": 1, "eventsPerJob": 1, "maxFailedPercent": 0},
         "stages": [make_stage("job", "job"), *([make_stage("merge", "merge", fanIn=fan_in)] if fan_in else [])],
         **{"retries": 3, "files": [], "credentials": {}, "replaceWorkerSec": 55, "reserveBytes": 0},
-        **{"outOfMemoryMark": "no memory:", "outOfDiskMark": "no disk:", "leavingNotice": LEAVING},
         **more,
     }
 

@@ -59,8 +59,8 @@ class Task:
 
 
 class Worker:
-    def __init__(self, host: str, cores: int, disk_mib: int, slots: int) -> None:
-        self.host, self.cores, self.disk_mib, self.slots = host, cores, disk_mib, slots
+    def __init__(self, host: str, disk_mib: int, worker_id: str) -> None:
+        self.host, self.disk_mib, self.id = host, disk_mib, worker_id
         self.tasks: List[Task] = []
         self.is_leaving = False
 
@@ -78,16 +78,17 @@ class Pool:
         self.upload_urls: List[str] = []
         self._task_table: Dict[int, Task] = {}
         self.blocked: Set[str] = set()
-        self.left = self.submitted = 0
+        self.left = self.submitted = self.added = 0
+        self._least: Dict[str, Dict[str, int]] = {}
 
-    def add(self, host: str, count: int = 1, cores: int = 1, disk_mib: int = 1000, slots: int = 0) -> None:
-        self.workers += [Worker(host, cores, disk_mib, slots or cores) for _ in range(count)]
+    def add(self, host: str, count: int = 1, disk_mib: int = 1000, is_of_framework: bool = False) -> None:
+        for _ in range(count):
+            self.added += 1
+            self.workers.append(Worker(host, disk_mib, f"worker-{self.added}" if is_of_framework else ""))
 
-    def lose(self, worker: Worker, notice: str = "") -> None:
+    def lose(self, worker: Worker) -> None:
         self.workers.remove(worker)
         for task in worker.tasks:
-            if notice and task.outputs["_log"].parent.exists():
-                task.outputs["_log"].write_text(notice)
             task.state, task.hostname = READY, ""
 
     def list_tasks(self, state: int) -> List[Task]:
@@ -103,6 +104,9 @@ class Pool:
         for worker in self.workers:
             worker.tasks = []
 
+    def specify_category_min_resources(self, category: str, least: Dict[str, int]) -> None:
+        self._least[category] = least
+
     def specify_num_tasks_left(self, count: int) -> None:
         self.left = count
 
@@ -116,9 +120,7 @@ class Pool:
     def stats(self) -> Any:
         return types.SimpleNamespace(
             workers_connected=len(self.workers),
-            total_cores=sum(worker.cores for worker in self.workers),
-            committed_cores=sum(len(worker.tasks) for worker in self.workers),
-            max_disk=max((worker.disk_mib for worker in self.workers), default=0),
+            workers_idle=sum(not worker.tasks for worker in self.workers),
         )
 
     def submit(self, task: Task) -> None:
@@ -145,11 +147,11 @@ class Pool:
         worker.tasks.append(task)
         if worker.is_leaving:
             task.work, report = Work(sec=float("inf")), "declined\n"
-        elif worker.host in task.find_step("_accept_worker")[1:]:
+        elif worker.host in task.find_step("_accept_worker")[2:]:
             task.work, report = Work(sec=0.01, size=0), f"node {worker.host}\nelsewhere\n"
         else:
             task.work = self.behave(task.name, worker.host)
-            report = f"node {worker.host}\n{task.work.notes}\n"
+            report = f"worker {worker.id}\nnode {worker.host}\n{task.work.notes}\n"
             self.begun.append((task.name, worker.host))
         task.end = self._clock.now + task.work.sec
         task.outputs["_report"].write_text(report)
@@ -178,8 +180,8 @@ class Pool:
             if "end_time" in task.given or task.try_count > task.given["max_retries"]:
                 task.state, task.result = RETRIEVED, TASK_TIMEOUT if "end_time" in task.given else MAX_RETRIES
                 continue
-            free = [one for one in self.workers if len(one.tasks) < one.slots and one.host not in self.blocked]
-            fitting = [one for one in free if one.disk_mib >= task.given["disk"]]
+            free = [one for one in self.workers if not one.tasks and one.host not in self.blocked]
+            fitting = [one for one in free if one.disk_mib >= self._least[task.given["category"]]["disk"]]
             if fitting:
                 self._start(task, self.random.choice(fitting) if "algorithm" in task.given else fitting[0])
 

@@ -54,7 +54,7 @@ function describeWorkloads({ servers, hostOf }: Declaration, upstream: string): 
                 eventsPerJob: 1,
                 seed: 1,
                 command: `echo {seed} >>${NOTES}/starts; sleep 5; echo {seed} >{output}`,
-                resources: { memMiB: 60, diskMiB: 60 },
+                resources: { memMiB: 80, diskMiB: 200 },
             },
         },
         builds: {

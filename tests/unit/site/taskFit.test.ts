@@ -129,10 +129,25 @@ test.each<[string, object, object]>([
 ])("a pool offers %s", (_, definition, settings) => expect(check(definition, settings)).toEqual([]));
 
 const size = { name: "small", memMiB: 100, diskMiB: 100 };
+const small = { memMiB: 100, diskMiB: 100 };
 const workQueue = (more: object): object => ({
     workQueue: { members: ["bm1"], catalog: { hosts: ["bm2"] }, sizes: [size], ...more },
 });
 const container = { image: "a:1", containerizer: "mesos" };
+const production = (more: object): object => ({
+    ...workQueue({ sizes: [] }),
+    productions: {
+        p: {
+            host: "bm1",
+            jobs: 1,
+            eventsPerJob: 1,
+            seed: 1,
+            command: "sim {seed} {output}",
+            resources: small,
+            ...more,
+        },
+    },
+});
 const dds = (more: object): object => ({
     dds: { members: ["bm1"], sessions: { s: { agents: 1, package: "/srv/p.sh", diskMiB: 500, ...more } } },
 });
@@ -153,6 +168,12 @@ test.each<[object, object, string]>([
         workQueue({ volumes: [{ host: "/cvmfs" }] }),
         posix,
         "TASK_FIT_CONTAINER workloads.workQueue: no pool that could run it has volumes",
+    ],
+    [production({ resources: { ...small, cores: 64 } }), {}, "TASK_FIT workloads.productions.p.resources: no pool"],
+    [
+        production({ merge: { command: "cat {inputs} >{output}", resources: { ...small, gpus: 1 } } }),
+        {},
+        "TASK_FIT workloads.productions.p.merge.resources: no pool can hold one instance: gpus 1 > 0",
     ],
     [workQueue({}), { defaultRole: "other" }, "TASK_FIT_ROLE workloads.workQueue"],
     [dds({ container: { image: "a:1" } }), {}, "TASK_FIT workloads.dds.sessions.s: no pool can run Docker images"],

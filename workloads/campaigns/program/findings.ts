@@ -31,7 +31,7 @@ function describeStall(
     // Up to this time, a retry may be waiting for another host.
     if (workersIdleSec > 2 * replaceWorkerSec)
         return [
-            `${stall}: workers connect, but the tasks do not fit them; compare resources with the sizes of workers`,
+            `${stall}: workers connect, but the tasks do not fit them; compare resources with the workers that you have started`,
         ];
     return idleSec > NO_WORKER_SEC ? [`${stall}: it gets no workers; Work Queue's page says why`] : [];
 }
@@ -43,8 +43,8 @@ function listObstacles({ lackOfRoom, oversized, outage, looping }: Progress, { d
         obstacles.push(describeLackOfRoom(dir, lackOfRoom.freeBytes + RESERVE_BYTES, lackOfRoom.resultBytes));
     if (oversized !== undefined) {
         const { task, neededMiB, workerMiB } = oversized;
-        const sizes = `${formatMiB(neededMiB)} of disk space for its inputs, and the largest worker has ${formatMiB(workerMiB)}`;
-        obstacles.push(`${task} needs ${sizes}; add a size of workers with more diskMiB`);
+        const sizes = `${formatMiB(neededMiB)} of disk space for its inputs, and the largest agent has ${formatMiB(workerMiB)}`;
+        obstacles.push(`${task} needs ${sizes}; lower the merge's fanIn, or add an agent with more disk space`);
     }
     if (outage !== undefined) obstacles.push(`the storage is not available, and tasks wait for it: ${outage}`);
     if (looping !== undefined) {
@@ -127,8 +127,7 @@ export function listTroubles(progress: Progress, campaign: Campaign): string[] {
     for (const { cause, failed, count, tasks: examples } of failures) {
         const field = EXHAUSTED[cause];
         if (field === undefined || failed === 0 || !hasFatalFailures) continue;
-        const fix = `raise resources.${field}, and add a larger size of workers if none has room`;
-        troubles.push(`${tasksHave(count)} run ${cause} (${examples.join(", ")}); ${fix}`);
+        troubles.push(`${tasksHave(count)} run ${cause} (${examples.join(", ")}); raise resources.${field}`);
     }
     return troubles;
 }

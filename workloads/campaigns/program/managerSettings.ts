@@ -2,7 +2,6 @@
 import { networkInterfaces } from "node:os";
 import { basename } from "node:path";
 import { locatePageFiles } from "../../../programs/pages/pageFiles";
-import { LEAVING, OUT_OF_DISK, OUT_OF_MEMORY } from "../../../programs/service/jobNotices";
 import { markOfHost } from "../../../programs/service/managerMark";
 import { RESERVE_BYTES } from "./checks";
 import { credentialCopy } from "./credentials";
@@ -38,9 +37,6 @@ export interface ManagerSettings extends Omit<Campaign, "work" | "assignment">, 
     /** By it, the framework tells this manager from one on a former host. */
     readonly priority: number;
     readonly privateFolder: string;
-    readonly outOfMemoryMark: string;
-    readonly outOfDiskMark: string;
-    readonly leavingNotice: string;
 }
 
 function formatTransfersUrl({ address, statusPort }: Campaign): string {
@@ -77,8 +73,5 @@ export function toManagerSettings(campaign: Campaign, runFolder: string): Manage
         workerEnvironment: readRecord(runFolder)?.workers?.digest,
         priority: campaign.address === undefined ? 0 : markOfHost(campaign.address),
         privateFolder: privateFolder(campaign),
-        outOfMemoryMark: OUT_OF_MEMORY,
-        outOfDiskMark: OUT_OF_DISK,
-        leavingNotice: LEAVING,
     };
 }

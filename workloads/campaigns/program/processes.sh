@@ -1,5 +1,6 @@
 #!/bin/sh
-# Measures a task's processes, and ends those that its command leaves behind. Without /proc, these functions do nothing.
+# Measures a task's processes, and ends those that its command leaves behind, which Mesos would do only with the worker.
+# Without /proc, these functions do nothing.
 # Every process of the command inherits $_mark and the folder _pipes as descriptor 7, so that one is found even after it has left the
 # process group. A process may drop either, and Linux shows no environment while a process is starting another program.
 # shellcheck disable=SC2154
@@ -64,21 +65,11 @@ _end_leftovers() {
     _kill_leftovers
 }
 
-# PID. Sets $_kib to the memory that its descendants use together, or to the most that one of them has ever used.
+# Sets $_kib to the memory that the command's processes use together, or to the most that one of them has ever used.
 _measure_memory() {
     _files='' _sum=0 _kib=0
-    while [ $# -gt 0 ]; do
-        for _list in "/proc/$1/task"/*/children; do
-            _children=
-            read -r _children <"$_list"
-            for _pid in $_children; do
-                [ "$_pid" != $$ ] || continue
-                set -- "$@" "$_pid"
-                _files="$_files /proc/$_pid/status"
-            done
-        done
-        shift
-    done
+    _find_leftovers
+    for _pid in $_left; do _files="$_files /proc/$_pid/status"; done
     # shellcheck disable=SC2086,SC2046
     set -- $(grep -hsE '^Vm(HWM|RSS):' $_files </dev/null)
     while [ $# -ge 3 ]; do
@@ -89,9 +80,9 @@ _measure_memory() {
 }
 
 _measure_disk() {
-    # shellcheck disable=SC2046
-    set -- $(du -sk . 2>/dev/null)
-    _kib=${1:-0}
+    _kib=$(du -skc . ${WORKER_TMP:+"$WORKER_TMP"} 2>/dev/null)
+    _kib=${_kib%?total}
+    _kib=$((${_kib##*[!0-9]} + 0))
 }
 
 # PID. Runs in a session of its own, so that it can clean up after a task that is killed. It looks ever more rarely, because a host has many.
@@ -100,7 +91,7 @@ _watch() {
     while sleep $_pause; kill -0 "$1"; do
         _round=$((_round + 1)) _pause=$((_round < 5 ? _round : 5))
         if [ $_round -le 4 ] || [ $((_round % 3)) -eq 0 ]; then
-            _measure_memory "$1"
+            _measure_memory
             # Each note goes to the manager, so small steps are left out.
             [ $_kib -le $((_most_memory * 51 / 50)) ] || _note memKiB $((_most_memory = _kib))
         fi

@@ -15,7 +15,9 @@ const resources = z
         diskMiB: z.int().min(1).default(500).describe("Disk space, including the inputs; MiB."),
         gpus: z.int().min(0).default(0).describe("GPUs."),
     })
-    .describe("Resources of one task. At least one size of workers must be large enough.");
+    .describe(
+        "Resources of one task. It runs alone on a worker of this size, and fails if it uses more memory or disk space.",
+    );
 
 export const onWorkers = z
     .strictObject({
@@ -345,7 +347,7 @@ export const campaignSchema = z.strictObject({
     replaceWorkerSec: z.number().positive().default(10),
     /** Where tasks reach `statusPort`. @default - the host's first address */
     address: z.string().optional(),
-    /** Of the site's largest worker. @default - that of the largest one that has connected */
+    /** Of the largest agent, and so the most that a merge asks for. @default - no limit */
     workerDiskMiB: z.int().optional(),
     /** URLs of the members of Work Queue's framework, which knows why a worker has ended. */
     frameworkUrls: z.array(z.string()).optional(),

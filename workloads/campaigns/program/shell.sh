@@ -78,6 +78,7 @@ if [ -n "${BASH_VERSION:-}" ]; then
     shopt -s expand_aliases inherit_errexit 2>/dev/null
 fi
 
+export HOME="$PWD/_home"
 cd job || exit
 unset OLDPWD
 

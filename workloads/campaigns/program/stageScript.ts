@@ -9,6 +9,7 @@
  *
  * The attempt exits with the command's status, or with 74 if that has left no result. Start it in a process group of its own. It writes:
  *
+ *     _home/                               the command's $HOME
  *     _out/                                the results, each named ID + the suffix in the stage's `outputs`
  *     _log                                 the command's output, and the reason for a failure
  *     _report                              lines `WORD [VALUE]`, such as `differs`, `memKiB 2048` and `diskKiB 64`; the largest figure counts
@@ -60,11 +61,15 @@ function addVariables([first = "", ...rest]: readonly string[], names: readonly 
 }
 
 /** @param isReport its files usually explain a failure, so they are kept in any case */
-function listSteps({ verdict, outputs }: Pick<StageScript, "verdict" | "outputs">, isReport: boolean): string[] {
+function listSteps(
+    { verdict, outputs, resources }: Pick<StageScript, "verdict" | "outputs" | "resources">,
+    isReport: boolean,
+): string[] {
     const main = `results/\${_task}${outputs[0]?.suffix ?? ""}`;
     const pairs = outputs.map(({ file, suffix }) => `"${file.replace("{output}", main)}" "\${_task}${suffix}"`);
     const collect = `_collect ${pairs.join(" ")}`;
     return [
+        `_describe_size ${resources.cores} ${resources.memMiB} ${resources.diskMiB} ${resources.gpus}`,
         `_run_command "${main}"`,
         ...(verdict ? [`_read_verdict "${main}"`] : []),
         ...(isReport ? [collect, "_require_success"] : ["_require_success", collect]),
@@ -108,7 +113,7 @@ export function compileStages(work: Work, folder: string, hasRelease: boolean): 
         const outputs = ["{output}", ...stage.outputs].map((file) => ({ file, suffix: resultSuffix(file, extension) }));
         const steps = [
             ...(expectsLogsFolder([command, ...texts.values()]) ? ["mkdir job/logs"] : []),
-            ...listSteps({ verdict, outputs }, verdict || (work.kind === "validation" && stage === stages.at(-1))),
+            ...listSteps({ ...stage, outputs }, verdict || (work.kind === "validation" && stage === stages.at(-1))),
         ];
         const parts = addVariables(compileCommand(`${text}\n`, hasRelease), names);
         return { ...stage, placeholders, parts, steps: steps.join("\n"), scripts, outputs };

@@ -21,12 +21,26 @@ _decline() {
     exec sleep 2147483647
 }
 
-# ENVIRONMENT [HOST...]. Begins unless the worker is leaving, or is on one of these hosts.
-_accept_worker() {
-    # A worker with another image, environment or volumes makes room for a new one.
+# ENVIRONMENT SIZE. A worker of the framework that does not suit the task makes room for a new one.
+_accept_site_worker() {
+    # It has another image, environment or volumes.
     [ -z "$1" ] || [ "${WORKER_ENVIRONMENT:-$1}" = "$1" ] || : >>"$WORKER_LEAVE_FILE"
-    [ ! -e "${WORKER_LEAVE_FILE:-}" ] || _decline
-    shift
+    [ ! -e "$WORKER_LEAVE_FILE" ] || _decline
+    # It is too large. It still runs its first task, or its successors could all leave for the same one.
+    if [ "${WORKER_SIZE:-}" != "$2" ]; then
+        : >>"$WORKER_LEAVE_FILE"
+        [ ! -e "$WORKER_LEAVE_FILE.used" ] || _decline
+    fi
+    : >"$WORKER_LEAVE_FILE.used"
+    # If Mesos ends the worker, the manager asks the framework why. So it needs this note now.
+    _note worker "${WORKER_ID:-}"
+    kill -CHLD "$PPID"
+}
+
+# ENVIRONMENT SIZE [HOST...]. Begins unless the worker is leaving, or is on one of these hosts.
+_accept_worker() {
+    [ -z "${WORKER_LEAVE_FILE:-}" ] || _accept_site_worker "$1" "$2"
+    shift 2
     { read -r _node </proc/sys/kernel/hostname; } 2>/dev/null || _node=$(uname -n)
     _note node "$_node"
     # Work Queue cannot keep one task off a host, so a retry steps back by itself.
@@ -78,6 +92,27 @@ _unpack_release() {
     rm -f "$1"
 }
 
+# FOLDER
+_has_entries() {
+    for _entry in "$1"/* "$1"/.[!.]* "$1"/..?*; do
+        [ ! -e "$_entry" ] && [ ! -L "$_entry" ] || return 0
+    done
+    return 1
+}
+
+# A worker of the framework has its own /tmp, which is $WORKER_TMP. The last task may have been killed, so the next one empties it.
+_empty_tmp() {
+    [ -n "${WORKER_TMP:-}" ] && _has_entries "$WORKER_TMP" || return 0
+    chmod -R u+rwX "$WORKER_TMP" 2>/dev/null
+    rm -rf "${WORKER_TMP:?}"/* "$WORKER_TMP"/.[!.]* "$WORKER_TMP"/..?*
+}
+
+# CORES MEMORY DISK GPUS. Work Queue has set these to the size of the worker, which may be larger.
+_describe_size() {
+    export CORES="$1" MEMORY="$2" DISK="$3" GPUS="$4"
+    for _library in OMP OPENBLAS VECLIB MKL NUMEXPR; do export "${_library}_NUM_THREADS=$1"; done
+}
+
 # RESULT. Only the command gets the release's environment, whose libraries could break the transfers.
 _run_command() {
     _start_watcher
@@ -94,14 +129,16 @@ _run_command() {
         bash -O xpg_echo _shell.sh ${_release:+"$_release"}
     fi 7<_pipes
     _status=$?
+    # When the kernel has killed a process for the memory limit, Mesos is about to end the worker. It must not take another task first.
+    [ $_status -eq 0 ] || [ -z "${WORKER_ID:-}" ] || sleep 3
     unset "${_mark%%=*}"
     trap - HUP INT QUIT TERM USR1 USR2
     _end_leftovers "job/$1"
     _stop_watcher
     # The worker cannot delete what is in a read-only folder.
-    for _folder in job/*/ job/.[!.]*/; do
+    for _folder in job/*/ job/.[!.]*/ _home/*/ _home/.[!.]*/; do
         [ -d "$_folder" ] && [ "$_folder" != job/results/ ] || continue
-        chmod -R u+rwX job 2>/dev/null
+        chmod -R u+rwX job _home 2>/dev/null
         break
     done
     _measure_disk
@@ -131,6 +168,8 @@ _collect() {
 }
 
 _require_success() {
+    # Docker lets a worker live on when the kernel has killed a process for the memory limit.
+    [ $_status -ne 137 ] || _fail 137 "it was killed, perhaps because it exceeded resources.memMiB"
     [ $_status -eq 0 ] || exit $_status
 }
 
@@ -167,7 +206,8 @@ fi
 if ! kill -0 -$$ 2>/dev/null && command -v setsid >/dev/null; then exec setsid sh _task.sh; fi
 
 exec >>_log 2>&1
-mkdir -p _out _pipes job/results || exit
+mkdir -p _home _out _pipes job/results || exit
+_empty_tmp
 _attempt_url=${MESOS_CAMPAIGN_URL:-}
 unset MESOS_CAMPAIGN_URL
 trap _finish EXIT

@@ -3,7 +3,7 @@ import { fetchEndedWorkers } from "../../../clients/endedWorkers";
 import type { Manager } from "./manager";
 import { type Campaign, projectOf } from "./settings";
 
-const INTERVAL_MS = 5000;
+const INTERVAL_MS = 1000;
 
 export class WorkerEnds {
     private nextMs = 0;

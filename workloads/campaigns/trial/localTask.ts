@@ -1,5 +1,5 @@
 /** Runs one attempt on this machine, in the sandbox that stageScript.ts describes. It does what the manager and a worker do together. */
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import {
     closeSync,
@@ -7,6 +7,7 @@ import {
     existsSync,
     mkdirSync,
     openSync,
+    readdirSync,
     readFileSync,
     readSync,
     renameSync,
@@ -17,12 +18,15 @@ import {
 import { cp } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { quoteForShell } from "../../../common/formats/shell";
+import ownTmpScript from "../../workQueue/program/ownTmp.sh";
 import { isStorageUrl } from "../program/settings";
 import { type StageScript, TASK_FILES } from "../program/stageScript";
 import type { TrialOptions, TriedTask } from "./types";
 
 const POLL_MS = 100;
 const MAX_CAUSE_CHARS = 300;
+/** Where grid tools and Kerberos look in /tmp if no variable names a file. */
+const CREDENTIALS = new RegExp(`^(x509up_u|bt_u|krb5cc_)${process.getuid?.()}$`);
 
 export interface TaskFile {
     /** A path or a URL. */
@@ -68,23 +72,32 @@ async function fillSandbox(sandbox: string, task: LocalTask): Promise<void> {
     for (const [name, text] of Object.entries(texts)) writeFileSync(join(sandbox, name), text);
 }
 
-/** Work Queue's worker sets the same variables (work_queue_process.c). The stack's passphrase and tokens are none of a job's business. */
-function makeEnvironment(sandbox: string, { stage: { resources }, environment }: LocalTask): NodeJS.ProcessEnv {
+/** Work Queue's worker sets the same folders (work_queue_process.c). The stack's passphrase and tokens are none of a job's business. */
+function makeEnvironment(sandbox: string, { environment }: LocalTask): NodeJS.ProcessEnv {
     const own = Object.entries(process.env).filter(([name]) => !name.startsWith("PULUMI_"));
     const temporary = join(sandbox, "_tmp");
     return {
         ...Object.fromEntries(own),
         ...environment,
-        CORES: String(resources.cores),
-        OMP_NUM_THREADS: String(resources.cores),
-        MEMORY: String(resources.memMiB),
-        DISK: String(resources.diskMiB),
-        GPUS: String(resources.gpus),
         TMPDIR: temporary,
         TEMP: temporary,
         TMP: temporary,
         PWD: sandbox,
     };
+}
+
+/**
+ * Makes the folder that the task sees as /tmp. On the site it is empty. Here it keeps the user's credentials, and what the task's paths
+ * and variables name, such as its sandbox.
+ */
+function makeTmp(folder: string, paths: readonly (string | undefined)[]): void {
+    const named = paths.flatMap((text = "") => Array.from(text.matchAll(/(?<=(?:^|:)\/tmp\/)[^/:]+/g), String));
+    mkdirSync(folder);
+    for (const name of readdirSync("/tmp")) {
+        if (!named.includes(name) && !CREDENTIALS.test(name)) continue;
+        if (statSync(join("/tmp", name), { throwIfNoEntry: false })?.isDirectory()) mkdirSync(join(folder, name));
+        else writeFileSync(join(folder, name), "");
+    }
 }
 
 function killGroup(pid: number | undefined): void {
@@ -110,9 +123,11 @@ async function runSandbox(
             tail = (tail + buffer.toString("utf8", 0, bytes)).slice(-4096);
         }
     };
-    const child = spawn("/bin/sh", ["_task.sh"], {
+    const [env, tmp] = [makeEnvironment(sandbox, task), `${sandbox}.tmp`];
+    makeTmp(tmp, [task.release, ...Object.values(env)]);
+    const child = spawn("/bin/sh", ["-c", ownTmpScript, "own-tmp", tmp, "/bin/sh", "_task.sh"], {
         cwd: sandbox,
-        env: makeEnvironment(sandbox, task),
+        env,
         detached: true,
         stdio: "ignore",
     });
@@ -132,6 +147,9 @@ async function runSandbox(
         killGroup(child.pid);
         passOutput();
         closeSync(log);
+        // The task may have left read-only folders.
+        spawnSync("chmod", ["-R", "u+rwX", tmp]);
+        rmSync(tmp, { recursive: true, force: true, maxRetries: 3 });
     }
     if (child.exitCode === 0) return undefined;
     const lastLine = tail.trim().split("\n").at(-1)?.slice(0, MAX_CAUSE_CHARS);

@@ -3,7 +3,7 @@ import { groupBy } from "../../../common/groupBy";
 import type { RunningJob } from "./jobs";
 import type { MissingWorkers } from "./placing";
 import type { Manager, Queue, TaskGroup } from "./records";
-import { describeTaskSize, type Size, sizeFor, tasksPerWorker } from "./sizes";
+import { describeTaskSize, findSize, type Size, sizeFor, tasksPerWorker } from "./sizes";
 import type { Worker } from "./workers";
 
 /** One manager's queue, with its tasks by size. */
@@ -45,7 +45,7 @@ export type Ceiling = Readonly<Partial<Usage>>;
 export const workerKey = (project: string, size: string): string => `${size} ${project}`;
 
 /**
- * Sums the tasks of all managers of each project, and packs them into workers.
+ * Sums the tasks of all managers of each project, and packs them into workers. A campaign needs one for each task.
  *
  * Running tasks count like waiting ones, because {@link missingWorkers} subtracts our workers. Otherwise a slightly outdated queue would
  * start workers twice. Tasks that other people's workers can run are subtracted here.
@@ -59,8 +59,10 @@ export function computeDemand(
     const demand = new Map<string, { project: string; size: Size; workers: number }>();
     const misfits = new Map<string, { project: string; count: number; task: string }>();
     const foreignCores = countForeignCores(backlogs, workers, sizes);
+    const ofCampaigns = backlogs.flatMap((backlog) => computeCampaignDemand(backlog, workers, sizes));
     for (const { project, groups } of backlogs) {
-        for (const { size: taskSize, count } of groups) {
+        for (const { size: taskSize, workerSize, count } of groups) {
+            if (workerSize !== undefined) continue;
             const size = sizeFor(taskSize, sizes);
             if (size === undefined) {
                 const task = describeTaskSize(taskSize);
@@ -77,7 +79,23 @@ export function computeDemand(
         }
     }
     const rounded = [...demand.values()].map((sum) => ({ ...sum, workers: Math.ceil(sum.workers - 1e-9) }));
-    return { demand: rounded.filter((sum) => sum.workers > 0), misfits: [...misfits.values()] };
+    return { demand: [...ofCampaigns, ...rounded].filter((sum) => sum.workers > 0), misfits: [...misfits.values()] };
+}
+
+/** A worker that somebody else has started takes one task, whatever its size. */
+function computeCampaignDemand(
+    { project, queue, groups }: ProjectTasks,
+    workers: readonly Worker[],
+    sizes: readonly Size[],
+): Demand[] {
+    const own = workers.filter((worker) => worker.project === project && worker.state === "running");
+    let foreign = Math.max(0, queue.workersConnected - own.length);
+    return groups.flatMap(({ workerSize, count }) => {
+        const size = workerSize === undefined ? undefined : findSize(workerSize, sizes);
+        const served = Math.min(foreign, count);
+        foreign -= served;
+        return size === undefined ? [] : { project, size, workers: count - served };
+    });
 }
 
 /** For each project, the connected cores that do not belong to this framework's workers. */
@@ -93,7 +111,7 @@ function countForeignCores(
     for (const { project, size, state } of workers) {
         const connected = cores.get(project);
         if (state === "running" && connected !== undefined) {
-            cores.set(project, connected - (sizes.find(({ name }) => name === size)?.cores ?? 0));
+            cores.set(project, connected - (findSize(size, sizes)?.cores ?? 0));
         }
     }
     return cores;
@@ -150,7 +168,7 @@ export function missingWorkers(
     const byProject = new Map(Array.from(existing, ([project, own]) => [project, own.length]));
     const workersOf = ({ project }: { readonly project: string }): number => byProject.get(project) ?? 0;
     const total: Usage = { workers: 0, cpus: 0, memMiB: 0, gpus: 0 };
-    workers.forEach(({ size }) => addUsage(total, usageOfWorker(sizes.find(({ name }) => name === size))));
+    workers.forEach(({ size }) => addUsage(total, usageOfWorker(findSize(size, sizes))));
     for (;;) {
         const [next] = missing
             .filter(({ needed, count, size }) => count < needed && fitsBelow(ceiling, total, usageOfWorker(size)))

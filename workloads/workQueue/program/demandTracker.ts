@@ -12,10 +12,12 @@ import type { MissingWorkers } from "./placing";
 import { ACCEPTED_MS, ProjectFaults } from "./projectFaults";
 import { type Manager, managerId } from "./records";
 import { type Config, roleOfProject, rolesOf } from "./settings";
+import { isSizeOfJob } from "./sizes";
 import {
     couldNotRun,
     endedWithoutManager,
     lacksHostCache,
+    lacksMounts,
     lacksOwnFiles,
     lacksSetsid,
     wasHung,
@@ -28,8 +30,8 @@ import { parseWorkerId, type Worker } from "./workers";
 const MAX_PAUSE_MS = 60_000;
 /** How long a worker that Mesos has ended for its memory is reported. */
 const OUT_OF_MEMORY_MS = 600_000;
-/** `up` may have created the folder meanwhile. */
-const HOST_CACHE_RETRY_MS = 3_600_000;
+/** `up` may have given an agent what it lacked. */
+const LACK_RETRY_MS = 3_600_000;
 
 export interface Counters {
     launched: number;
@@ -49,7 +51,7 @@ export interface Waits {
 
 export type DemandTrackerConfig = Pick<
     Config,
-    "sizes" | "ceiling" | "avoid" | "startSec" | "role" | "roles" | "idleSec" | "lifeSec" | "hostCache"
+    "sizes" | "ceiling" | "avoid" | "startSec" | "role" | "roles" | "idleSec" | "lifeSec" | "hostCache" | "volumes"
 > &
     ProgramConfig;
 
@@ -69,8 +71,8 @@ export abstract class DemandTracker extends TaskTracker<Worker, MissingWorkers> 
     private readonly outOfMemory = new Map<string, { readonly size: string; readonly timeMs: number }>();
     /** Projects whose workers lack `setsid`, and so cannot finish their jobs when they are asked to leave. */
     public readonly abruptProjects = new Set<string>();
-    /** When a container could not start on a host, because the folder for the cache was missing. */
-    private readonly hostsWithoutCache = new Map<string, number>();
+    /** By host: when a container could not start for lack of these. Workers then do without. */
+    private readonly lacks = { cache: new Map<string, number>(), mounts: new Map<string, number>() };
     /** When each project without a running worker began to need one. */
     private readonly waitingSince = new Map<string, number>();
     protected readonly roleOf: (project: string) => string;
@@ -111,7 +113,7 @@ export abstract class DemandTracker extends TaskTracker<Worker, MissingWorkers> 
         this.onTasksChanged(nowMs);
     }
 
-    /** Managers repeat the tasks of such workers without a word. */
+    /** Other managers than campaigns repeat the tasks of such workers without a word. */
     public describeMemoryKills(): string[] {
         return [...this.outOfMemory].map(
             ([project, { size }]) =>
@@ -119,10 +121,10 @@ export abstract class DemandTracker extends TaskTracker<Worker, MissingWorkers> 
         );
     }
 
-    /** Whether the agent of a worker may have the folder `hostCache`. */
-    public mayHaveHostCache(workerId: string, nowMs: number): boolean {
-        const failedMs = this.hostsWithoutCache.get(this.tasks.get(workerId)?.host ?? "");
-        return failedMs === undefined || nowMs - failedMs > HOST_CACHE_RETRY_MS;
+    /** Whether the agent of a worker may have the folder `hostCache`, or an isolator that mounts volumes. */
+    public mayHave(workerId: string, what: "cache" | "mounts", nowMs: number): boolean {
+        const failedMs = this.lacks[what].get(this.tasks.get(workerId)?.host ?? "");
+        return failedMs === undefined || nowMs - failedMs > LACK_RETRY_MS;
     }
 
     /** That of any of the project's managers: all need the same kind of worker. */
@@ -244,7 +246,11 @@ export abstract class DemandTracker extends TaskTracker<Worker, MissingWorkers> 
         }
         const host = this.hostOf(worker);
         if (host !== undefined && lacksHostCache(status, this.config.hostCache)) {
-            this.hostsWithoutCache.set(host, nowMs);
+            this.lacks.cache.set(host, nowMs);
+            return;
+        }
+        if (host !== undefined && lacksMounts(status) && this.config.volumes.length === 0) {
+            this.lacks.mounts.set(host, nowMs);
             return;
         }
         // Workers whose manager has just ended may never have reached it. Where tasks remain, the manager still runs.
@@ -255,11 +261,13 @@ export abstract class DemandTracker extends TaskTracker<Worker, MissingWorkers> 
         } else if (status.state === "TASK_FAILED" || status.state === "TASK_ERROR") {
             this.counters.failed += 1;
             this.lastError = this.describeEnd(worker, describeStatus(status));
-            this.faults.get(project)?.countEnd({ project, taskId, agentId, message: describeStatus(status) });
+            // A campaign reports the job that has exceeded a limit.
+            if (!(isSizeOfJob(worker.size) && status.reason?.startsWith("REASON_CONTAINER_LIMITATION") === true))
+                this.faults.get(project)?.countEnd({ project, taskId, agentId, message: describeStatus(status) });
         } else {
             this.counters.lost += 1;
         }
-        if (status.reason === "REASON_CONTAINER_LIMITATION_MEMORY") {
+        if (status.reason === "REASON_CONTAINER_LIMITATION_MEMORY" && !isSizeOfJob(worker.size)) {
             this.outOfMemory.set(worker.project, { size: worker.size, timeMs: nowMs });
         }
         if (status.state === "TASK_ERROR") {

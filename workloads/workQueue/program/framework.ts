@@ -30,7 +30,8 @@ export class WorkQueueFramework extends TaskFramework<Worker, MissingWorkers, Wo
         const { config, password } = parts;
         super(parts, new WorkerTracker(config), {
             roles: rolesOf(config),
-            capabilities: config.sizes.some(({ gpus }) => gpus > 0) ? ["GPU_RESOURCES"] : [],
+            // A campaign can ask for GPUs at any time.
+            capabilities: ["GPU_RESOURCES"],
             tasksName: "workers",
             logsFinishedTasks: false,
         });
@@ -74,7 +75,11 @@ export class WorkQueueFramework extends TaskFramework<Worker, MissingWorkers, Wo
     protected describeTask(id: string, { project, size }: MissingWorkers): TaskDescription {
         const { config } = this.parts;
         const nowMs = Date.now();
-        const onHost = this.tracker.mayHaveHostCache(id, nowMs) ? config : { ...config, hostCache: undefined };
+        const onHost = {
+            ...config,
+            hostCache: this.tracker.mayHave(id, "cache", nowMs) ? config.hostCache : undefined,
+            lacksMounts: !this.tracker.mayHave(id, "mounts", nowMs),
+        };
         const manager = this.tracker.chooseManager(project);
         return describeWorkerTask(id, project, size, onHost, manager, this.delays.takeDelaySec(project, nowMs));
     }

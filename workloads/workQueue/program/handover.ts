@@ -1,8 +1,8 @@
 /**
  * Passes a production's workers on to other projects, on a site without `filling` or `lifeSec`. Its queue never runs empty, so it would
- * otherwise keep them for weeks. There, the masters hide the roles, so the framework cannot plan room: it only swaps workers one for one.
+ * otherwise keep them for weeks. There, the masters hide the roles, so the framework cannot plan room: it only swaps workers one for one,
+ * in the hope that the agent has the memory and disk space that the new one needs beyond the old one's.
  */
-import { fitsInto } from "../../../definitions/placement/amounts";
 import type { Occupant } from "../../../programs/sharing/room";
 import { Shares } from "../../../programs/sharing/shares";
 import type { Notice } from "../../../programs/sharing/yielding";
@@ -46,7 +46,7 @@ export class Handover {
         return givers.flatMap((occupant): Notice[] => {
             const [taker] = takers
                 .filter(({ key, count }) => count > 0 && this.waits.get(key)?.workerIds?.has(occupant.id) === true)
-                .filter((one) => fitsInto(one.need, occupant.size) && one.need.gpus > 0 === occupant.size.gpus > 0)
+                .filter((one) => one.need.cpus <= occupant.size.cpus && one.need.gpus > 0 === occupant.size.gpus > 0)
                 .filter((one) => shares.isFair(one, one.need.cpus, occupant, []))
                 .sort((a, b) => shares.compare(a, b));
             if (taker === undefined) return [];

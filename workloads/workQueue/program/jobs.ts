@@ -2,10 +2,8 @@
 import { groupBy } from "../../../common/groupBy";
 import { asNumber, asString, type JsonObject, objectsIn } from "../../../common/json";
 import { isSameHost } from "./blockedHosts";
-import { isWaiting, isWithdrawn, sizeOfTask } from "./records";
-import { type Size, sizeFor, tasksPerWorker } from "./sizes";
-
-const CAMPAIGN_COMMAND = "exec sh _task.sh";
+import { isWaiting, isWithdrawn, sizeOfCategory, sizeOfTask } from "./records";
+import { findSize, type Size, sizeFor, tasksPerWorker } from "./sizes";
 
 export interface RunningJob {
     /** As its worker reports it, in lower case. */
@@ -39,6 +37,8 @@ export class JobLedger {
     public constructor(private readonly sizes: readonly Size[] = []) {}
 
     private countCpus(record: JsonObject): number {
+        const ofJob = sizeOfCategory(asString(record["category"]));
+        if (ofJob !== undefined) return findSize(ofJob, this.sizes)?.cpus ?? 1;
         const task = sizeOfTask(record);
         const size = sizeFor(task, this.sizes);
         return size === undefined ? (task.cores ?? 1) : size.cpus / tasksPerWorker(task, size);
@@ -77,7 +77,7 @@ export class JobLedger {
                 cores: this.countCpus(task),
                 beganMs: nowMs - Math.max(0, asNumber(task["current_time"]) - attempt) / 1000,
                 attempt,
-                isOfCampaign: task["command"] === CAMPAIGN_COMMAND,
+                isOfCampaign: sizeOfCategory(asString(task["category"])) !== undefined,
             });
         }
         this.running = [...this.byId.values()];

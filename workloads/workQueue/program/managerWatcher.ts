@@ -1,15 +1,11 @@
 /** Follows the queue of one manager, which reports to the catalog only once a minute. */
-import { objectsIn } from "../../../common/json";
 import { messageOf } from "../../../programs/service/process";
 import { HeldBack } from "./heldBack";
 import type { JobLedger } from "./jobs";
 import { askManager, ManagerError } from "./managers";
 import {
     groupQueue,
-    isPlaceholder,
     isStatusOf,
-    isWaiting,
-    isWithdrawn,
     type Manager,
     parseQueueStatus,
     parseTaskStatus,
@@ -47,8 +43,6 @@ interface Answer {
 
 interface TaskList {
     readonly groups: readonly TaskGroup[];
-    /** Of the waiting tasks. */
-    readonly withdrawn: number;
     readonly expiresMs: number;
 }
 
@@ -103,26 +97,20 @@ export class ManagerWatcher {
         // Anybody can write a record. So workers go only to a manager that has proved the password, and for the tasks that it has named.
         if (answer === undefined)
             return { ...report, queue: { ...manager.queue, waiting: 0, onWorkers: 0, workersConnected: 0 } };
-        return { ...report, manager: { ...manager, address: answer.address }, ...this.countTasks(answer.queue) };
+        return {
+            ...report,
+            manager: { ...manager, address: answer.address },
+            ...this.countTasks(manager, answer.queue),
+        };
     }
 
-    /** @returns undefined unless all tasks are known to have the same size, and to be wanted */
-    private groupWithoutList(queue: Queue): TaskGroup[] | undefined {
-        if (this.heldBack.mayBeWithdrawn(queue)) return undefined;
-        const { groups, exact } = groupQueue(queue);
-        const size = exact ? groups[0]?.size : this.heldBack.findCommonSize(queue);
-        if (size === undefined) return exact ? this.heldBack.group(queue, []) : undefined;
-        return [{ size, count: queue.waiting + queue.onWorkers + this.heldBack.count(queue) }];
-    }
-
-    private countTasks(queue: Queue): Pick<ManagerReport, "queue" | "groups"> {
-        const { taskList, heldBack } = this;
-        const withdrawn = taskList?.withdrawn ?? 0;
-        const counted = { ...queue, waiting: Math.max(0, queue.waiting - withdrawn) + heldBack.count(queue) };
-        const uniform = this.groupWithoutList(queue);
-        if (uniform !== undefined) return { queue: counted, groups: uniform };
-        const handed = (taskList ?? groupQueue(queue)).groups;
-        return { queue: counted, groups: [...handed, ...heldBack.group(queue, handed)] };
+    /** Only campaigns are declared. What makeflow reports as `tasks_left` includes tasks that are not ready. */
+    private countTasks({ declared }: Manager, queue: Queue): Pick<ManagerReport, "queue" | "groups"> {
+        if (declared === undefined) {
+            const summed = groupQueue(queue);
+            return { queue, groups: (summed.exact ? summed : (this.taskList ?? summed)).groups };
+        }
+        return { queue: { ...queue, waiting: queue.waiting + (queue.left ?? 0) }, groups: this.heldBack.group(queue) };
     }
 
     private async refresh(manager: Manager): Promise<void> {
@@ -134,12 +122,11 @@ export class ManagerWatcher {
             this.failure = undefined;
             this.refusedSinceMs = undefined;
             const { queue, address } = this.answer;
-            const needsList = this.groupWithoutList(queue) === undefined;
+            const needsList =
+                manager.declared === undefined ? !groupQueue(queue).exact : this.heldBack.needsList(queue);
             const hasJobs = queue.onWorkers > 0 || (this.ledger.running ?? []).length > 0;
-            // Where only an earlier list says that the tasks are alike, it must be renewed even if none runs.
-            const isDue = (hasJobs || !groupQueue(queue).exact) && Date.now() >= this.nextJobsMs;
-            if (needsList || isDue) await this.listTasks(manager, address);
-            if (this.groupWithoutList(queue) !== undefined) this.taskList = undefined;
+            if (needsList || (hasJobs && Date.now() >= this.nextJobsMs)) await this.listTasks(manager, address);
+            if (!needsList) this.taskList = undefined;
         } catch (error) {
             this.failure = this.combineFailures(
                 manager,
@@ -211,10 +198,7 @@ export class ManagerWatcher {
             this.nextJobsMs = endMs + Math.max(JOBS_INTERVAL_MS, LIST_PAUSE_FACTOR * (endMs - startMs));
             // A long wait means a busy application rather than a long list.
             const pauseMs = Math.min(ANSWER_MS, Math.max(LIST_INTERVAL_MS, LIST_PAUSE_FACTOR * (endMs - startMs)));
-            const withdrawn = objectsIn(tasks).filter(
-                (task) => isWaiting(task) && isWithdrawn(task) && !isPlaceholder(task),
-            ).length;
-            this.taskList = { groups: parseTaskStatus(tasks), withdrawn, expiresMs: endMs + pauseMs };
+            this.taskList = { groups: parseTaskStatus(tasks), expiresMs: endMs + pauseMs };
         } catch {
             // The last list, or else the sums, serve until the next poll.
         }

@@ -4,7 +4,7 @@ import type { Occupant } from "../../../programs/sharing/room";
 import type { Backlog } from "./demand";
 import { indexWork } from "./jobs";
 import { resourcesOfSize } from "./placing";
-import type { Size } from "./sizes";
+import { findSize, type Size } from "./sizes";
 import type { Worker } from "./workers";
 
 export interface WorkerFacts {
@@ -18,16 +18,16 @@ export interface WorkerFacts {
 }
 
 /** A worker of a size that is no longer declared frees at least this much. */
-const UNKNOWN_SIZE = { cpus: 0.001, memMiB: 0, diskMiB: 0, gpus: 0 };
+const UNKNOWN_SIZE = { name: "", cores: 1, cpus: 0.001, memMiB: 0, diskMiB: 0, gpus: 0 };
 
 /**
  * Managers know workers by their connections, not by their Mesos tasks. So the work on a host is exact, and is attributed to its workers
  * by their age and size. Without a list of jobs, a worker's whole life counts.
  */
 export function describeOccupants(workers: readonly Worker[], facts: WorkerFacts, nowMs: number): Occupant[] {
-    const sizes = new Map(facts.sizes.map((size) => [size.name, resourcesOfSize(size)]));
-    const lifeCoreSec = ({ size, launchedMs }: Worker): number =>
-        ((sizes.get(size)?.cpus ?? 1) * Math.max(0, nowMs - launchedMs)) / 1000;
+    const resourcesOf = (worker: Worker) => resourcesOfSize(findSize(worker.size, facts.sizes) ?? UNKNOWN_SIZE);
+    const lifeCoreSec = (worker: Worker): number =>
+        (resourcesOf(worker).cpus * Math.max(0, nowMs - worker.launchedMs)) / 1000;
     return [...groupBy(workers, ({ project }) => project)].flatMap(([project, own]) => {
         const role = facts.roleOf(project);
         const findWork = indexWork(facts.backlogs.get(project)?.flatMap(({ jobs = [] }) => jobs) ?? [], nowMs);
@@ -40,7 +40,7 @@ export function describeOccupants(workers: readonly Worker[], facts: WorkerFacts
                     agentId: worker.agentId ?? "",
                     role,
                     project,
-                    size: sizes.get(worker.size) ?? UNKNOWN_SIZE,
+                    size: resourcesOf(worker),
                     coreSec: work.length === 0 ? lifeCoreSec(worker) : (work[rank] ?? 0),
                     canFinish: worker.canFinish,
                     isLeaving: worker.isLeaving === true,

@@ -5,7 +5,7 @@
  */
 import { isIP } from "node:net";
 import { asString, type JsonObject, objectsIn } from "../../../common/json";
-import type { TaskSize } from "./sizes";
+import { isSizeOfJob, type TaskSize } from "./sizes";
 import { DEBIAN, type Software, type System } from "./versions";
 
 const SYSTEMS = new Map<string, System>([
@@ -70,13 +70,15 @@ export interface Queue {
     readonly blockedHosts?: readonly string[];
     /** Tasks that the manager's application has yet to submit, by its own account. @default 0 */
     readonly left?: number | undefined;
-    /** Those with waiting or running tasks. @default - unknown */
-    readonly categories?: readonly string[];
+    /** Those with waiting or running tasks, and the number of these. @default - unknown */
+    readonly categories?: readonly { readonly name: string; readonly count: number }[];
 }
 
 /** Tasks of one size in one queue. */
 export interface TaskGroup {
     readonly size: TaskSize;
+    /** For a campaign's tasks, the name of the size of which each needs a whole worker. */
+    readonly workerSize?: string;
     /** Waiting and running tasks. */
     readonly count: number;
 }
@@ -98,18 +100,21 @@ const parseSize = (cores: unknown, memory: unknown, disk: unknown, gpus: unknown
 const parseBlockedHosts = (hosts: unknown): string[] | undefined =>
     Array.isArray(hosts) ? hosts.slice(0, MAX_BLOCKED_HOSTS).map((host) => asString(host).toLowerCase()) : undefined;
 
-/**
- * A campaign keeps a task that never runs at the head of its queue. CCTools 7.16 crashes on a question that follows the start of the head,
- * if exactly one task is left (`seek_forward` in skip_list.c).
- * @param record of a task or a category
- */
-export const isPlaceholder = ({ category }: JsonObject): boolean => category === "withdrawn";
+/** A campaign no longer wants the task. If it waits, it expires within seconds. If it runs, it fills a worker that is leaving. */
+export const isWithdrawn = ({ tag }: JsonObject): boolean => tag === "withdrawn";
+
+/** @returns the name of the size in a campaign's category, `campaign:SIZE:STEP` */
+export function sizeOfCategory(category: string): string | undefined {
+    const [prefix, size = ""] = category.split(":");
+    return prefix === "campaign" && isSizeOfJob(size) ? size : undefined;
+}
 
 /** @param record of a manager, from the catalog or from the manager itself */
 export function parseQueue(record: Readonly<Record<string, unknown>>): Queue {
     const categories = objectsIn(record["categories"]);
     const largest = categories.find(({ category }) => category === "whole queue") ?? {};
-    const placeholders = categories.find(isPlaceholder) ?? {};
+    // A task that never runs heads a campaign's queue (`make_placeholder` in engine.py).
+    const placeholders = categories.find(({ category }) => category === "withdrawn") ?? {};
     return {
         waiting: Math.max(0, parseAmount(record["tasks_waiting"]) - parseAmount(placeholders["tasks_waiting"])),
         onWorkers: parseAmount(record["tasks_on_workers"] ?? record["tasks_running"]),
@@ -125,13 +130,12 @@ export function parseQueue(record: Readonly<Record<string, unknown>>): Queue {
         blockedHosts: parseBlockedHosts(record["workers_blocked"]),
         left: parseAmount(record["tasks_left"]) || undefined,
         categories: categories
-            .filter(
-                (one) =>
-                    one !== largest &&
-                    one !== placeholders &&
-                    parseAmount(one["tasks_waiting"]) + parseAmount(one["tasks_on_workers"]) > 0,
-            )
-            .map(({ category }) => asString(category)),
+            .filter((one) => one !== largest && one !== placeholders)
+            .map((one) => ({
+                name: asString(one["category"]),
+                count: parseAmount(one["tasks_waiting"]) + parseAmount(one["tasks_on_workers"]),
+            }))
+            .filter(({ count }) => count > 0),
     };
 }
 
@@ -220,9 +224,6 @@ export const sizeOfTask = ({ cores, memory, disk, gpus }: JsonObject): TaskSize 
 
 export const isWaiting = ({ state }: JsonObject): boolean => /^(waiting|ready)$/i.test(asString(state));
 
-/** A campaign no longer wants the task. If it waits, it fits no worker. If it runs, it fills a place on a worker that is leaving. */
-export const isWithdrawn = ({ tag }: JsonObject): boolean => tag === "withdrawn";
-
 /** Reads a manager's answer to `task_status`: its waiting and running tasks by size. */
 export function parseTaskStatus(answer: unknown): TaskGroup[] {
     const groups = new Map<string, { size: TaskSize; count: number }>();
@@ -230,7 +231,7 @@ export function parseTaskStatus(answer: unknown): TaskGroup[] {
         const { state, needs_library: library } = task;
         // A running function call of TaskVine uses the resources of its library, which is listed as a task.
         const isRunningCall = library !== undefined && state === "RUNNING";
-        const needsWorker = isWaiting(task) ? !isWithdrawn(task) : /^running$/i.test(asString(state)) && !isRunningCall;
+        const needsWorker = isWaiting(task) || (/^running$/i.test(asString(state)) && !isRunningCall);
         if (!needsWorker) continue;
         const size = sizeOfTask(task);
         const key = JSON.stringify(size);

@@ -19,9 +19,7 @@ import {
     volumeSchema,
 } from "../../../programs/service/settings";
 import { sharingFields } from "../../../programs/sharing/settings";
-import type { Size } from "./sizes";
-
-export { sizeFor } from "./sizes";
+import { type Size, withCpus } from "./sizes";
 
 /** Also used by stack files. */
 export const sizeSchema = z
@@ -30,12 +28,14 @@ export const sizeSchema = z
         cores: z.int().min(1).default(1).describe("Cores that the worker offers to Work Queue."),
         cpus: positiveSchema
             .optional()
-            .describe("CPUs that Mesos reserves for the worker. Default: as many as `cores`."),
+            .describe(
+                "CPUs that Mesos reserves for the worker. Default: as many as `cores`. Campaigns follow the ratio of the first size.",
+            ),
         memMiB: z.int().min(1).describe("Memory for tasks; the worker itself gets 64 MiB more; MiB."),
         diskMiB: z.int().min(1).describe("Disk space for tasks; MiB."),
         gpus: countSchema.default(0).describe("GPUs."),
     })
-    .describe("A size of workers. A task uses the first size that is large enough.");
+    .describe("A size of workers for your own managers. A task uses the first size that is large enough.");
 
 export const containerSchema = z
     .strictObject({
@@ -126,7 +126,7 @@ const schema = z
         /** A manager that has not reported to a catalog for so long has ended. Managers report every 60 s. */
         staleSec: secondsSchema.default(180),
 
-        sizes: z.array(sizeSchema).min(1),
+        sizes: z.array(sizeSchema).default([]),
         ceiling: ceilingSchema.default({}),
         /** A worker without tasks exits after this time. */
         idleSec: z.int().min(1).default(30),
@@ -193,7 +193,7 @@ export const configFaults = (config: unknown): ConfigFault[] => findFaults(schem
  */
 export function readConfig(text: string): Config {
     const config = parseConfig(schema, text);
-    return { ...config, sizes: config.sizes.map((size) => ({ ...size, cpus: size.cpus ?? size.cores })) };
+    return { ...config, sizes: config.sizes.map(withCpus) };
 }
 
 const wholeName = (pattern: string): RegExp => new RegExp(`^(?:${pattern})$`);

@@ -1,4 +1,4 @@
-/** Sizes of workers, and how many tasks fit into them. */
+/** Sizes of workers. A campaign's have the size of one task. Other managers get the declared ones, and their tasks share them. */
 
 /** What a Work Queue task asks for; undefined where it does not say. */
 export interface TaskSize {
@@ -8,7 +8,6 @@ export interface TaskSize {
     readonly gpus?: number | undefined;
 }
 
-/** A size of workers, as the configuration declares it. */
 export interface Size {
     readonly name: string;
     /** Cores that the worker offers to Work Queue. */
@@ -18,6 +17,36 @@ export interface Size {
     readonly memMiB: number;
     readonly diskMiB: number;
     readonly gpus: number;
+}
+
+const JOB_SIZE = /^\d{1,9}c-\d{1,12}m-\d{1,12}d-\d{1,9}g$/;
+
+/** What the configuration says about the CPUs of a size. */
+type CpuRatio = Pick<Size, "cores"> & { readonly cpus?: number | undefined };
+
+/** A declared size with its default. */
+export const withCpus = <T extends CpuRatio>(size: T): T & Pick<Size, "cpus"> => ({
+    ...size,
+    cpus: size.cpus ?? size.cores,
+});
+
+/** The worker for one task of a campaign. Its cores reserve as much as those of the first declared size, which may overcommit them. */
+export function sizeOfJob(
+    { cores, memMiB, diskMiB, gpus }: Omit<Size, "name" | "cpus">,
+    [first]: readonly CpuRatio[],
+): Size {
+    const cpus = first?.cpus === undefined ? cores : Math.ceil((1000 * cores * first.cpus) / first.cores - 1e-6) / 1000;
+    return { name: `${cores}c-${memMiB}m-${diskMiB}d-${gpus}g`, cores, cpus, memMiB, diskMiB, gpus };
+}
+
+/** The name of a campaign's size describes it. `name_size` in campaign_manager/engine.py writes the same. */
+export const isSizeOfJob = (name: string): boolean => JOB_SIZE.test(name);
+
+/** @returns undefined for a size that is no longer declared */
+export function findSize(name: string, sizes: readonly Size[]): Size | undefined {
+    if (!isSizeOfJob(name)) return sizes.find((size) => size.name === name);
+    const [cores = 1, memMiB = 0, diskMiB = 0, gpus = 0] = name.split("-").map((part) => parseInt(part));
+    return sizeOfJob({ cores, memMiB, diskMiB, gpus }, sizes);
 }
 
 /** With the units that messages use. */

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Runs a worker in the task's sandbox, which Mesos removes later. task.ts puts its constants and watchdogs.sh in front of this text.
-mesos_task=$1 life=$2 workspace=$3 incompatible=$4 memory=$5 disk=$6 patience=$7 delay=$8 own_password=$9
-shift 9
+# Runs a worker in the task's sandbox, which Mesos removes later. task.ts puts its constants in front of this text.
+mesos_task=$1 life=$2 workspace=$3 incompatible=$4 patience=$5 delay=$6 own_password=$7
+shift 7
 trap 'echo $? >.status; kill -USR2 $mesos_task 2>/dev/null' EXIT
 
 # A campaign's tasks require this feature of its own workers (admission.py).
@@ -27,6 +27,14 @@ if [ -n "$incompatible" ]; then
     esac
 fi
 
+# A campaign's worker has a /tmp of its own. Mesos has mounted it, unless the agent lacks the isolator filesystem/linux.
+if [ "${WORKER_TMP:-}" = tmp ]; then
+    WORKER_TMP=$PWD/tmp
+    mkdir -p tmp || exit
+    # shellcheck disable=SC3013
+    [ tmp -ef /tmp ] || set -- /bin/sh -c "$OWN_TMP" own-tmp "$WORKER_TMP" "$@"
+fi
+
 # Sets $folders. A job has one until the manager has fetched its result (work_queue_process.c, vine_process.c).
 list_jobs() {
     folders=
@@ -49,17 +57,6 @@ suspend_job() {
     done
 }
 
-# A campaign does not hold the loss of this worker against its jobs.
-warn_jobs() {
-    [ -s "$WORKER_LEAVE_FILE" ] && [ -z "$warned" ] || return
-    warned=yes
-    for folder in $begun; do
-        [ ! -e "$folder/_task.sh" ] || printf '\n%s\n' "$LEAVING" >>"$folder/_log"
-    done
-    # Makes the worker send the logs now.
-    kill -CHLD "$worker"
-}
-
 wait_for_notice() {
     IFS=. read -r born _ </proc/uptime
     while [ ! -e "$WORKER_LEAVE_FILE" ] && sleep 2 && kill -0 "$mesos_task"; do
@@ -71,10 +68,9 @@ wait_for_notice() {
 # An eviction ends its task.
 wait_for_jobs() {
     list_jobs
-    begun=$folders busy=$folders suspended='' warned=''
+    begun=$folders busy=$folders suspended=''
     echo "the worker is leaving; jobs to finish:${begun:- none}"
     while [ -n "$busy" ] && kill -0 "$mesos_task"; do
-        warn_jobs
         sleep 1
         list_jobs
         busy=
@@ -90,11 +86,32 @@ leave_when_due() {
     : >.left
     kill -TERM "$worker"
     # The worker waits for jobs that it fails to kill.
-    sleep 5
-    # shellcheck disable=SC2046
-    family $(list_processes) | while read -r pid _; do kill -KILL "$pid"; done
     sleep 30
     kill -KILL "$worker"
+}
+
+# The worker's program may be a script, so any process of this session can have the connection.
+is_in_touch() {
+    ! grep -q '^State:.T' "/proc/$worker/status" || return
+    read -r _ _ _ _ _ session _ </proc/$$/stat
+    inodes=$(grep -lsE "\) . [0-9]+ [0-9]+ $session " /proc/[0-9]*/stat | while read -r file; do
+        ls -l "${file%stat}fd"
+    done | grep -o 'socket:.[0-9]*' | tr -cd '0-9\n')
+    # 01 is the state ESTABLISHED.
+    [ -n "$inodes" ] && grep -hsE '^ *[0-9]+:( [^ ]+){2} 01 ' /proc/net/tcp /proc/net/tcp6 | grep -qwF "$inodes"
+}
+
+# Sends USR1 to the script if the worker is stopped, or has no TCP connection, for too long. A sound worker exits by itself then.
+# Asking the manager would not do: one that is busy neither answers nor reports to the catalog.
+guard_connection() {
+    silent=0
+    [ -r /proc/net/tcp ] || return
+    # The kernel takes milliseconds to list its connections, so a sound worker is checked rarely.
+    while [ $silent -le "$patience" ]; do
+        sleep $((silent == 0 ? 30 : 5)) && kill -0 "$worker" || return
+        if is_in_touch; then silent=0; else silent=$((silent + 5)); fi
+    done
+    kill -USR1 $$
 }
 
 echo "the worker's log is worker.log"
@@ -104,9 +121,7 @@ echo "the worker's log is worker.log"
 } >worker.log 2>&1 &
 worker=$!
 trap 'kill -KILL $worker $leaver; echo "the worker hangs: it has had no contact with a manager for $patience s" >&2; exit $HUNG_STATUS' USR1
-guard_memory "$memory" 2>/dev/null &
-guard_disk "$disk" 2>/dev/null &
-guard_connection "$patience" >/dev/null 2>&1 &
+guard_connection >/dev/null 2>&1 &
 leave_when_due >leaving.log 2>/dev/null &
 leaver=$!
 wait $worker

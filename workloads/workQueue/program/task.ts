@@ -6,15 +6,14 @@ import { quoteForShell } from "../../../common/formats/shell";
 import { omitUndefined } from "../../../common/json";
 import { containerInfo } from "../../../programs/service/containers";
 import type { TaskDescription } from "../../../programs/service/framework";
-import { LEAVING, OUT_OF_DISK, OUT_OF_MEMORY } from "../../../programs/service/jobNotices";
 import { NOTICE_SETTINGS } from "../../../programs/sharing/notices";
 import mesosTaskScript from "./mesosTask.sh";
+import ownTmpScript from "./ownTmp.sh";
 import type { Manager, OwnWorkers } from "./records";
 import type { Config } from "./settings";
-import type { Size } from "./sizes";
+import { isSizeOfJob, type Size } from "./sizes";
 import supervisorScript from "./supervisor.sh";
 import { DEBIAN, incompatibleReleases } from "./versions";
-import watchdogsScript from "./watchdogs.sh";
 import { describeWorkerEnvironment } from "./workerEnvironment";
 import { chooseWorkerProgram } from "./workerProgram";
 import { parseWorkerId } from "./workers";
@@ -73,6 +72,10 @@ export const lacksSetsid = (status: TaskStatus): boolean => exitedWith(status, N
 export const lacksHostCache = ({ reason, message = "" }: TaskStatus, hostCache: string | undefined): boolean =>
     reason === "REASON_CONTAINER_LAUNCH_FAILED" && hostCache !== undefined && message.includes(hostCache);
 
+/** Its agent has no isolator that mounts volumes (isolators/filesystem/posix.cpp). */
+export const lacksMounts = ({ reason, message = "" }: TaskStatus): boolean =>
+    reason === "REASON_CONTAINER_LAUNCH_FAILED" && message.includes("Volumes in ContainerInfo is not supported");
+
 /** Its agent lacks the user or the password of a project's own workers. Mesos names what it cannot find. */
 export const lacksOwnFiles = (status: TaskStatus, { user, passwordFileOnAgents }: OwnWorkers): boolean =>
     exitedWith(status, NO_PASSWORD_STATUS) ||
@@ -87,15 +90,13 @@ const compact = (script: string): string => script.replace(/^\s*(#.*\n\s*)*/gm, 
 
 const CONSTANTS = Object.entries({
     DEBIAN,
-    LEAVING,
-    OUT_OF_MEMORY,
-    OUT_OF_DISK,
+    OWN_TMP: compact(ownTmpScript),
     NO_MANAGER_STATUS,
     INCOMPATIBLE_STATUS,
     HUNG_STATUS,
     NO_PASSWORD_STATUS,
 }).map(([name, value]) => `${name}=${quoteForShell(String(value))}`);
-const SUPERVISOR = compact([...CONSTANTS, watchdogsScript, supervisorScript].join("\n"));
+const SUPERVISOR = compact([...CONSTANTS, supervisorScript].join("\n"));
 
 function formatScripts(noSetsidStatus: string): string {
     const mesosTask = `NO_SETSID_STATUS=${noSetsidStatus}\n${compact(mesosTaskScript)}`;
@@ -116,12 +117,13 @@ interface Variable {
     readonly value: string;
 }
 
-function environmentVariables(config: Config, project: string): Variable[] {
+function environmentVariables(config: Config, project: string, ofWorker: object): Variable[] {
     const values = {
         WORKER_HOST_CACHE: config.hostCache,
         WORKER_PASSWORD_FILE: config.passwordFileOnAgents,
         WORKER_AUTHORITIES_FILE: config.authoritiesFileOnAgents,
         ...config.environment,
+        ...ofWorker,
         WORKER_ENVIRONMENT: describeWorkerEnvironment(config, project).digest,
     };
     return Object.entries(omitUndefined(values)).map(([name, value]) => ({ name, value }));
@@ -130,13 +132,20 @@ function environmentVariables(config: Config, project: string): Variable[] {
 function containerOf(
     container: Config["container"],
     { volumes, passwordFileOnAgents, authoritiesFileOnAgents, hostCache, setsDockerUser }: Config,
+    mountsTmp: boolean,
 ): object | undefined {
     const readMounts = [passwordFileOnAgents, authoritiesFileOnAgents && dirname(authoritiesFileOnAgents)].flatMap(
         (path) => (path === undefined ? [] : { host_path: path, container_path: path, mode: "RO" as const }),
     );
     const cacheMount =
         hostCache === undefined ? [] : [{ host_path: hostCache, container_path: hostCache, mode: "RW" as const }];
-    return containerInfo(container && { ...container, setsDockerUser }, volumes, [...readMounts, ...cacheMount]);
+    // Mesos takes a relative path from the sandbox, and creates it for the task's user (isolators/volume/sandbox_path.cpp).
+    const tmp = mountsTmp ? [{ host: "tmp", container: "/tmp", readOnly: false }] : [];
+    return containerInfo(
+        container && { ...container, setsDockerUser },
+        [...tmp, ...volumes],
+        [...readMounts, ...cacheMount],
+    );
 }
 
 /** The workers' user, password and cache in place of the site's. */
@@ -152,7 +161,7 @@ export function describeWorkerTask(
     id: string,
     project: string,
     size: Size,
-    siteConfig: Config,
+    siteConfig: Config & { readonly lacksMounts?: boolean },
     manager: Manager,
     delaySec = 0,
 ): TaskDescription {
@@ -164,8 +173,13 @@ export function describeWorkerTask(
     const incompatible = incompatibleReleases(manager).join(" ");
     const life = config.lifeSec === undefined ? "" : String(workerLifeSec(id, config.lifeSec));
     const scripts = parseWorkerId(id)?.canFinish === true ? SCRIPTS.finishing : SCRIPTS.other;
+    const { container } = chooseWorkerProgram(config, project, system);
+    // Docker gives a container its own /tmp, and would create the sandbox's folder for root.
+    const tmp = container?.containerizer === "docker" ? "/tmp" : "tmp";
+    const isForJobs = isSizeOfJob(size.name);
+    const ofWorker = isForJobs ? { WORKER_ID: id, WORKER_SIZE: size.name, WORKER_TMP: tmp } : {};
     const words = [
-        ...[life, workspace, incompatible, String(size.memMiB), String(size.diskMiB)],
+        ...[life, workspace, incompatible],
         ...[String(config.idleSec + HUNG_SEC + Math.ceil(delaySec)), String(delaySec), own?.passwordFileOnAgents ?? ""],
         ...workerArguments(project, size, config, manager),
     ];
@@ -176,7 +190,7 @@ export function describeWorkerTask(
             shell: true,
             value: `${scripts} ${words.map(quoteForShell).join(" ")}`,
             user: config.user,
-            environment: { variables: [...environmentVariables(config, project), NOTICE_SETTINGS.variable] },
+            environment: { variables: [...environmentVariables(config, project, ofWorker), NOTICE_SETTINGS.variable] },
         },
         kill_policy: NOTICE_SETTINGS.killPolicy,
         labels: {
@@ -185,6 +199,6 @@ export function describeWorkerTask(
                 { key: "work-queue-size", value: size.name },
             ],
         },
-        container: containerOf(chooseWorkerProgram(config, project, system).container, config),
+        container: containerOf(container, config, isForJobs && tmp === "tmp" && siteConfig.lacksMounts !== true),
     };
 }

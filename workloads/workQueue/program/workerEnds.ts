@@ -9,8 +9,12 @@ const KEEP_MS = 3_600_000;
 const MAX_PER_PROJECT = 1000;
 const MAX_MESSAGE_LENGTH = 300;
 
-export const AGENT_LOST = "its agent was lost";
 const STATES_OF_LOST_AGENTS = new Set(["TASK_LOST", "TASK_GONE", "TASK_GONE_BY_OPERATOR", "TASK_UNKNOWN"]);
+
+const CAUSES: Readonly<Record<string, EndedWorker["cause"]>> = {
+    REASON_CONTAINER_LIMITATION_MEMORY: "memory",
+    REASON_CONTAINER_LIMITATION_DISK: "disk",
+};
 
 /** @returns undefined if the worker had no jobs left, or never had any */
 function explainEnd(worker: Worker, status: TaskStatus, eviction: string | undefined): string | undefined {
@@ -23,7 +27,7 @@ function explainEnd(worker: Worker, status: TaskStatus, eviction: string | undef
         return undefined;
     if (endedWithoutManager(status) || wasIncompatible(status) || lacksSetsid(status)) return undefined;
     if (wasHung(status)) return "it hung";
-    if (STATES_OF_LOST_AGENTS.has(state)) return AGENT_LOST;
+    if (STATES_OF_LOST_AGENTS.has(state)) return "its agent was lost";
     return state === "TASK_FAILED" ? `it failed: ${message}` : `Mesos ended it: ${message}`;
 }
 
@@ -38,14 +42,17 @@ export class WorkerEnds {
         for (const notice of notices) if (notice.kind === "evict") this.evictions.set(notice.occupant.id, notice.cause);
     }
 
-    public explain(worker: Worker, status: TaskStatus): string | undefined {
-        return explainEnd(worker, status, this.evictions.get(worker.id));
-    }
-
-    public add(project: string, end: EndedWorker): void {
-        for (const [name, ends] of this.ends)
-            if (end.timeMs - (ends.at(-1)?.timeMs ?? 0) > KEEP_MS) this.ends.delete(name);
-        this.ends.set(project, [...(this.ends.get(project) ?? []), end].slice(-MAX_PER_PROJECT));
+    public add(worker: Worker, status: TaskStatus, timeMs: number): void {
+        const { id, project } = worker;
+        const eviction = this.evictions.get(id);
+        const reason = explainEnd(worker, status, eviction);
+        if (reason === undefined) return;
+        const cause = CAUSES[status.reason ?? ""] ?? (eviction === undefined ? undefined : "eviction");
+        for (const [name, ends] of this.ends) if (timeMs - (ends.at(-1)?.timeMs ?? 0) > KEEP_MS) this.ends.delete(name);
+        this.ends.set(
+            project,
+            [...(this.ends.get(project) ?? []), { id, timeMs, reason, cause }].slice(-MAX_PER_PROJECT),
+        );
     }
 
     public list(project: string, nowMs: number): EndedWorker[] {

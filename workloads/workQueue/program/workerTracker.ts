@@ -18,7 +18,8 @@ import { Handover, isProduction } from "./handover";
 import { describeOccupants } from "./occupants";
 import { type MissingWorkers, placeWorkers, resourcesOfSize } from "./placing";
 import { type Config, rolesOf, takesTurns } from "./settings";
-import { AGENT_LOST, WorkerEnds } from "./workerEnds";
+import { findSize } from "./sizes";
+import { WorkerEnds } from "./workerEnds";
 import { chooseWorkerProgram } from "./workerProgram";
 import type { Worker } from "./workers";
 
@@ -44,10 +45,9 @@ export class WorkerTracker extends DemandTracker implements YieldingTracker {
     }
 
     private sumCpusByProject(): Map<string, number> {
-        const cpusOfSize = new Map(this.config.sizes.map(({ name, cpus }) => [name, cpus]));
         const sums = new Map([...this.backlogsByProject.keys()].map((project) => [project, 0]));
         for (const { project, size } of reachableTasks(this.tasks))
-            sums.set(project, (sums.get(project) ?? 0) + (cpusOfSize.get(size) ?? 0));
+            sums.set(project, (sums.get(project) ?? 0) + (findSize(size, this.config.sizes)?.cpus ?? 0));
         return sums;
     }
 
@@ -78,20 +78,15 @@ export class WorkerTracker extends DemandTracker implements YieldingTracker {
         return this.ends.list(project, nowMs);
     }
 
-    private recordEnd(worker: Worker, reason: string | undefined, timeMs: number): void {
-        const host = this.hostOf(worker);
-        if (reason !== undefined && host !== undefined)
-            this.ends.add(worker.project, { host, address: this.addresses.get(host), timeMs, reason });
-    }
-
     protected override onTaskUpdated(worker: Worker, before: Worker | undefined, nowMs: number): void {
         super.onTaskUpdated(worker, before, nowMs);
-        if (worker.state === "unreachable" && before?.state === "running") this.recordEnd(worker, AGENT_LOST, nowMs);
+        if (worker.state === "unreachable" && before?.state === "running")
+            this.ends.add(before, { task_id: { value: worker.id }, state: "TASK_LOST" }, nowMs);
     }
 
     protected override onTaskEnded(worker: Worker, status: TaskStatus, nowMs: number): void {
         super.onTaskEnded(worker, status, nowMs);
-        this.recordEnd(worker, this.ends.explain(worker, status), nowMs);
+        this.ends.add(worker, status, nowMs);
         this.keepRoomForSuccessor(worker);
     }
 

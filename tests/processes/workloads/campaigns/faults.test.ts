@@ -1,12 +1,12 @@
 /** Productions on bad days. */
+import { once } from "node:events";
+import { createServer as createHttpServer } from "node:http";
 import { type AddressInfo, createServer } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { TaskList } from "../../../../clients/batch/types";
-import { startHttpServer } from "../../../../programs/service/httpServer";
-import { createRoutes } from "../../../../programs/service/routes";
-import { OUT_OF_MEMORY } from "../../../../programs/service/jobNotices";
 import type { Status } from "../../../../workloads/campaigns/program/api";
 import { campaignTest, installations, production, waitFor } from "../../../support/campaignBed";
-import { reservePort } from "../../../support/ports";
+import { JOB_SIZE } from "../workQueue/taskBed";
 
 for (const installation of installations) {
     campaignTest(
@@ -96,14 +96,13 @@ campaignTest("a hung job holds no other up, is named, and shows its output", asy
 });
 
 campaignTest("failures are retried, grouped by cause, and retried again after a restart", async (bed) => {
-    const cases = `1|2) echo "no field map for job {job}"; exit 9 ;; 3) exit 0 ;; 4) echo '${OUT_OF_MEMORY} large'; kill -KILL $$ ;;`;
+    const cases = `1|2) echo "no field map for job {job}"; exit 9 ;; 3) exit 0 ;; 4) kill -KILL $$ ;;`;
     const status = await bed.run(production(5, `[ -e $BED/repaired ] || case {job} in ${cases} esac`, { retries: 2 }));
     expect(status.failures.map(({ cause, failed }) => `${failed} ${cause}`).sort()).toEqual([
+        "1 exit status 137: it was killed, perhaps because it exceeded resources.memMiB",
         "1 exit status 74: the command succeeded, but left no result in {output}",
-        "1 out of memory",
         "2 exit status 9: no field map for job 1",
     ]);
-    expect(status.troubles.at(-1)).toMatch(/^1 task has run out of memory \(job-000004\); raise resources.memMiB/);
     expect(bed.summary().failures[1]).toEqual({
         task: "job-000002",
         log: "logs/job-000002.log",
@@ -140,24 +139,26 @@ for (const installation of installations)
     campaignTest(
         `every start is recorded, with the framework's reason for a lost worker, with ${installation}`,
         async (bed) => {
-            const framework = await startHttpServer(
-                { port: await reservePort(), host: "127.0.0.1" },
-                createRoutes().get("*", (c) =>
-                    c.json([{ host: "a", timeMs: Date.now(), reason: "it was evicted for the app /web" }]),
-                ),
-            );
+            const ends = [
+                { id: "first", timeMs: 0, reason: "it was evicted for the app /web", cause: "eviction" },
+                { id: "second", timeMs: 0, reason: "Mesos ended it", cause: "memory" },
+            ];
+            const framework = createHttpServer((_, response) => response.end(JSON.stringify(ends)));
+            await once(framework.listen(0, "127.0.0.1"), "listening");
             const frameworkUrls = [`http://127.0.0.1:${(framework.unref().address() as AddressInfo).port}`];
             await bed.start(production(1, waitFor("go"), { retries: 0 }), { frameworkUrls });
-            bed.addWorker("a");
-            await bed.until(({ tasks }) => tasks.running === 1);
-            await bed.killWorker("a");
-            await bed.until(({ warnings }) => /start again: .* evicted for the app \/web \(1, /.test(warnings.join()));
-            bed.write("go");
-            bed.addWorker("b");
-            expect((await bed.ended()).state).toBe("passed");
+            for (const [index, { id }] of ends.entries()) {
+                const ofFramework = { WORKER_ID: id, WORKER_SIZE: JOB_SIZE.name, WORKER_LEAVE_FILE: bed.path(id) };
+                bed.addWorker("a", 1, ofFramework);
+                await bed.until(({ tasks }) => tasks.running === 1 && bed.starts().length > index);
+                await sleep(1000);
+                await bed.killWorker("a");
+            }
+            const { troubles } = await bed.ended();
+            expect(troubles.at(-1)).toBe("1 task has run out of memory (job-000001); raise resources.memMiB");
             expect((JSON.parse(await bed.get("tasks.json")) as TaskList).tasks[0]?.history).toMatchObject([
                 { host: "a", end: "its worker ended: it was evicted for the app /web" },
-                { host: "b", end: "done", peakDiskMiB: 1 },
+                { host: "a", end: "out of memory" },
             ]);
         },
         installation,

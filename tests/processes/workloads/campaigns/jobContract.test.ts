@@ -1,21 +1,27 @@
 /**
- * A job gives on the site what it gives alone, and leaves nothing behind. The oracle is plain bash in a fresh folder.
+ * A job gives on the site what it gives alone, and leaves nothing behind. The oracle is plain bash in a fresh folder, with an empty /tmp and $HOME.
  * `PULUMI_MESOS_SEED` and `PULUMI_MESOS_RUNS` search further.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import fc from "fast-check";
 import type { TaskList } from "../../../../clients/batch/types";
+import { makeAuthority, makeCertificate } from "../../../../clients/x509/issue";
 import { type CampaignBed, campaignTest, installations, NAMESPACES, production } from "../../../support/campaignBed";
 import { countRuns } from "../../../support/searches";
 import { until } from "../../../support/until";
+import { JOB_SIZE, startWorker } from "../workQueue/taskBed";
 import { FILES, generateJobs, type Job, PLAIN_BASH } from "./habits";
 
 const seed = Number(process.env["PULUMI_MESOS_SEED"] ?? 1);
 /** It holds a lock for as long as it lives. */
 const HELPER = "flock -s $BED/helpers sleep 300 >/dev/null 2>&1";
+
+const WORKERS = ["a", "b", "c", "d"];
 
 const HABITS = [
     "ls -A . results",
@@ -27,6 +33,10 @@ const HABITS = [
     "mkdir -p work/deep; cp card work/deep; (cd work/deep; echo {seed} >>card; cat card); chmod -R a-w work",
     'cd "$(dirname "$0")"; cat card',
     'file=$(mktemp); echo {seed} >"$file"; cat "$file"',
+    "echo {seed} >/tmp/card; sleep 0.5; cat /tmp/card",
+    "echo {seed} >>/tmp/.seeds; mkdir /tmp/cache; cp /tmp/.seeds /tmp/cache; chmod a-w /tmp/cache; ls -A /tmp; cat /tmp/.seeds",
+    "echo {seed} >$HOME/card; sleep 0.5; cat ~/card",
+    "mkdir -p ~/.config/sim; echo {seed} >>~/.config/sim/seeds; ls -A ~; cat ~/.config/sim/seeds; chmod -R a-w ~/.config",
     "cat; read -r answer || echo no input",
     "umask 077; touch private; stat -c %a private",
     `${HELPER} & echo started`,
@@ -52,8 +62,8 @@ async function runAlone(bed: CampaignBed, { plain }: Job, job: number): Promise<
     mkdirSync(join(cwd, "results"), { recursive: true });
     for (const [name, text] of Object.entries(FILES)) writeFileSync(join(cwd, name), text);
     const command = plain.replaceAll("{seed}", String(100 + job)).replaceAll("{output}", output);
-    const wrapper = ["bash", "-o", "pipefail", "-c", 'setsid "$@" 2>&1 | cat', "-"];
-    const env = { ...process.env, BED: cwd, TMPDIR: bed.dir };
+    const wrapper = ["bash", "-o", "pipefail", "-c", 'mount -t tmpfs none /tmp && setsid "$@" 2>&1 | cat', "-"];
+    const env = { ...process.env, BED: cwd, TMPDIR: bed.dir, HOME: mkdtempSync(bed.path("home-")) };
     const child = spawn("unshare", [...NAMESPACES, ...wrapper, ...PLAIN_BASH, command], { cwd, env, stdio: "ignore" });
     const [status] = (await once(child, "exit")) as [number];
     return status === 0 ? readFileSync(join(cwd, output), "utf8") : `exit status ${status}`;
@@ -64,7 +74,7 @@ const listSandboxes = (folder: string): string[] =>
 
 installations.forEach((installation, index) =>
     campaignTest(
-        `generated jobs end as in plain bash, on workers of one and of several cores, with ${installation}`,
+        `generated jobs end as in plain bash, on the framework's workers of one host, with ${installation}`,
         async (bed) => {
             // Between them, the installations try each habit alone too.
             const single = HABITS.filter((_, at) => at % installations.length === index).flatMap((habit) =>
@@ -77,8 +87,8 @@ installations.forEach((installation, index) =>
             await bed.start(
                 production(jobs.length, "", { command: `case {job} in\n${cases.join("")}esac`, files, retries: 0 }),
             );
-            bed.addWorker("a", 1);
-            bed.addWorker("b", 4);
+            await bed.until(({ state }) => state === "running");
+            for (const name of WORKERS) startWorker(bed, name, { size: JOB_SIZE });
             const alone = await Promise.all(jobs.map((job, at) => runAlone(bed, job, at + 1)));
             await bed.until(({ summary }) => summary !== undefined, 250_000);
             const { tasks } = JSON.parse(await bed.get("tasks.json")) as TaskList;
@@ -90,11 +100,53 @@ installations.forEach((installation, index) =>
             );
             expect(differences).toEqual([]);
             expect(spawnSync("flock", ["-n", bed.path("helpers"), "true"]).status).toBe(0);
-            expect([listSandboxes(bed.path("a")), listSandboxes(bed.path("b"))]).toEqual([[], []]);
+            expect(WORKERS.flatMap((name) => listSandboxes(bed.path(name)))).toEqual([]);
         },
         installation,
     ),
 );
+
+const INPUT_HABITS = [
+    "cat {input}",
+    "echo edited >>{input}; cat {input}",
+    "cat {input} >>~/inputs; cat ~/inputs",
+    "mv {input} card; sh gen.sh $(cat card) 0 | cat",
+];
+
+/** Serves the texts at /0, /1 and so on. Workers must trust the bed's file `cert`. */
+async function serveInputs(bed: CampaignBed, texts: readonly string[]): Promise<string[]> {
+    const subject = { organisation: "test", name: "store", names: ["127.0.0.1"], days: 1 };
+    const authority = await makeAuthority({ ...subject, name: "authority" }, Date.now());
+    const { key, certificate } = await makeCertificate(subject, authority, Date.now());
+    bed.write("cert", authority.certificate);
+    const server = createServer({ key, cert: certificate }, ({ url = "" }, response) =>
+        response.end(`${texts[Number(url.slice(1))]}\n`),
+    );
+    await once(server.listen(0, "127.0.0.1").unref(), "listening");
+    return texts.map((_, at) => `https://127.0.0.1:${(server.address() as AddressInfo).port}/${at}`);
+}
+
+campaignTest("a verified validation has the results of its remote inputs as they are now", async (bed) => {
+    const texts = INPUT_HABITS.map((_, at) => `first-${at}`);
+    const cases = INPUT_HABITS.map((habit, at) => `in/0000${at + 1}/*) ${habit};;\n`);
+    const stages = [{ name: "a", kind: "each", command: `exec >{output}; case {input} in\n${cases.join("")}esac` }];
+    const files = Object.entries(FILES).map(([name, text]) => bed.write(name, text));
+    bed.addWorker("a", 2, { CURL_CA_BUNDLE: bed.path("cert") });
+    await bed.run({ kind: "validation", inputs: await serveInputs(bed, texts), files, stages, retries: 0 });
+    const changes = fc.subarray([...texts.keys()], { minLength: 1, maxLength: 2 });
+    const rounds = [...fc.sample(changes, { numRuns: Math.min(10, countRuns(1)), seed }), []];
+    for (const [round, changed] of rounds.entries()) {
+        for (const at of changed) texts[at] = `round-${round}-${at}`;
+        await bed.post("verify");
+        if ((await bed.ended()).needsNewRun === true) await bed.post("new-run");
+        expect((await bed.ended()).state).toBe("passed");
+        const alone = INPUT_HABITS.map((habit, at) => {
+            const plain = `exec >{output}; echo ${texts[at]} >input; ${habit.replaceAll("{input}", "input")}`;
+            return runAlone(bed, { command: habit, plain }, 10 * round + at);
+        });
+        expect(texts.map((_, at) => bed.read(`results/a-0000${at + 1}.out`))).toEqual(await Promise.all(alone));
+    }
+});
 
 campaignTest("a helper that has left the process group ends with a job that is cancelled", async (bed) => {
     const isHelping = (): boolean => spawnSync("flock", ["-n", bed.path("helpers"), "true"]).status !== 0;
@@ -108,6 +160,12 @@ campaignTest("a helper that has left the process group ends with a job that is c
     const [start] = tasks[0]?.history ?? [];
     expect([tasks[1]?.state, start?.end, start?.peakDiskMiB]).toEqual(["running", "its owner cancelled it", 10]);
     expect(Math.floor((start?.peakMemMiB ?? 0) / 40)).toBe(2);
+});
+
+campaignTest("a worker with several cores that somebody has started runs one job at a time", async (bed) => {
+    await bed.start(production(3, "mkdir $BED/busy; sleep 0.5; rmdir $BED/busy", { retries: 0 }));
+    bed.addWorker("a", 1);
+    expect((await bed.ended()).state).toBe("passed");
 });
 
 campaignTest("a command that counts on the folder logs of earlier versions still finds it", async (bed) => {

@@ -11,8 +11,8 @@ import { describeWorkerTask } from "../../../../workloads/workQueue/program/task
 import { type CampaignBed, campaignTest, installations, production } from "../../../support/campaignBed";
 import { until } from "../../../support/until";
 import { createConfig, SAME, toManager } from "../../../unit/workloads/workQueue/samples";
+import { JOB_SIZE } from "../workQueue/taskBed";
 
-const SIZE = { name: "small", cores: 1, cpus: 1, memMiB: 4000, diskMiB: 5000, gpus: 0 };
 const PATIENCE_MS = 90_000;
 const CLAIMS = Buffer.from(JSON.stringify({ exp: 4_000_000_000, sub: "robot" })).toString("base64url");
 const CREDENTIAL = `eyJhbGciOiJub25lIn0.${CLAIMS}.signature-of-the-robot`;
@@ -25,7 +25,7 @@ function startOwnWorker(bed: CampaignBed, port: number, tls: boolean): () => voi
     const manager = { ...toManager({ ...SAME, port, version: "" }), tls, declared: { host: "127.0.0.1", port, own } };
     const worker = `${bed.bin}/work_queue_worker`;
     const config = createConfig({ worker, idleSec: 120, authoritiesFileOnAgents: bed.path("site.pem") });
-    const { command } = describeWorkerTask("id", "production-test", SIZE, config, manager);
+    const { command } = describeWorkerTask("id", "production-test", JOB_SIZE, config, manager);
     const variables = (command?.environment?.variables ?? []).map(({ name, value }) => [name, value] as const);
     const PATH = `${bed.dir}:${process.env["PATH"] ?? ""}`;
     const env = {
@@ -67,7 +67,7 @@ for (const installation of installations)
             const command = "echo $WHO >>$BED/starts; echo {seed} >{output}; echo confidential; exit 3";
             await bed.start(production(1, "", { command, retries: 0 }), { isPrivate: true });
             // It passes the check of the password, and lacks what the framework's workers add.
-            bed.addWorker("a", 2, { WHO: "stranger" });
+            bed.addWorker("a", 1, { WHO: "stranger" });
             const hasRoom = async (): Promise<boolean> =>
                 /"cores_total":2/.test(JSON.stringify(await ask(bed, "queue_status")));
             await until(hasRoom, PATIENCE_MS);

@@ -2,7 +2,9 @@
 import { execFileSync } from "node:child_process";
 import { appendFileSync, readFileSync, realpathSync, renameSync, rmSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
+import { sizeOfJob } from "../../../../workloads/workQueue/program/sizes";
 import { type CampaignBed, campaignTest } from "../../../support/campaignBed";
+import { startWorker } from "../workQueue/taskBed";
 
 /**
  * A run that version 1.2 wrote with Debian's makeflow. Each folder of the archive has a campaign's settings and its `dir`.
@@ -55,32 +57,39 @@ campaignTest("a production that never got its seeds starts anew, beside its wron
     expect([bed.read("results/job-000002.out"), readFileSync(old, "utf8")]).toEqual(["sim.C(102)\n", "sim.C($seed)\n"]);
 });
 
-campaignTest("a paused production of version 1.3 stays paused, and then continues with its next job", async (bed) => {
-    execFileSync("tar", ["-xzf", join(__dirname, "../../../released/6d63fc8/lab/campaign.tgz"), "-C", bed.dir]);
+/** Unpacks the lab's production of a release. @returns its work */
+function unpackPilot(bed: CampaignBed, commit: string): object {
+    execFileSync("tar", ["-xzf", join(__dirname, "../../../released", commit, "lab/campaign.tgz"), "-C", bed.dir]);
     renameSync(bed.path("var/lib/mesos-campaign/production-pilot"), bed.path("out"));
     const settings = readFileSync(bed.path("etc/mesos-campaign/production-pilot.json"), "utf8");
     const { work } = JSON.parse(settings) as { work: { files: string[] } };
+    return { ...work, files: work.files.map((file) => bed.path(file)) };
+}
+
+campaignTest("a paused production of version 1.4 keeps its 168 results, and passes with the next jobs", async (bed) => {
+    const work = unpackPilot(bed, "c46d03b");
+    const [run, finished] = [realpathSync(bed.current()), bed.listResults()];
+    const readTimes = (): number[] => finished.map((name) => statSync(bed.current("results", name)).mtimeMs);
+    const times = readTimes();
+    await bed.start({ ...work, jobs: 170 }, { name: "pilot" });
+    expect(await bed.until(({ state }) => state === "paused")).toMatchObject({ tasks: { done: 168 }, troubles: [] });
+    startWorker(bed, "worker", { size: sizeOfJob({ cores: 1, memMiB: 100, diskMiB: 100, gpus: 0 }, []) });
+    await bed.post("resume");
+    expect(await bed.ended()).toMatchObject({ state: "passed", tasks: { done: 170 } });
+    expect([realpathSync(bed.current()), times.length, readTimes()]).toEqual([run, 168, times]);
+});
+
+campaignTest("a paused production of version 1.3 stays paused, and then continues with its next job", async (bed) => {
+    const work = unpackPilot(bed, "6d63fc8");
     const finished = bed.listResults();
     const readTimes = (): number[] => finished.map((name) => statSync(bed.current("results", name)).mtimeMs);
     const times = readTimes();
     expect(finished).toHaveLength(8);
-    await bed.start({ ...work, files: work.files.map((file) => bed.path(file)) }, { name: "pilot" });
+    await bed.start(work, { name: "pilot" });
     await bed.until(({ state }) => state === "paused");
     // It began in sh, so no command may run in bash.
     bed.addWorker("a", 2, { BASH_ENV: bed.write("on-bash", "[ $0 != _shell.sh ] || echo bash >>$BED/starts") });
     await bed.post("resume");
     await bed.until(() => bed.listResults().includes("job-000009.out"));
     expect([readTimes(), bed.starts()]).toEqual([times, []]);
-});
-
-campaignTest("a production of version 1.4 continues with its 168 results", async (bed) => {
-    execFileSync("tar", ["-xzf", join(__dirname, "../../../released/c46d03b/lab/campaign.tgz"), "-C", bed.dir]);
-    renameSync(bed.path("var/lib/mesos-campaign/production-pilot"), bed.path("out"));
-    const settings = readFileSync(bed.path("etc/mesos-campaign/production-pilot.json"), "utf8");
-    const { work, workers } = JSON.parse(settings) as { work: { files: string[] }; workers: object };
-    await bed.start({ ...work, files: work.files.map((file) => bed.path(file)) }, { name: "pilot", workers });
-    expect(await bed.until(({ state }) => state === "paused")).toMatchObject({ tasks: { done: 168 }, troubles: [] });
-    bed.addWorker("a", 1);
-    await bed.post("resume");
-    expect(await bed.until(({ tasks }) => tasks.done > 168)).toMatchObject({ troubles: [], failures: [] });
 });

@@ -1,5 +1,5 @@
 /** `run --try`: one job on the user's own machine, compared with the same job on a real worker. */
-import { execFile } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
@@ -9,6 +9,7 @@ import { bundlePath } from "../../../support/bundles";
 import { campaignTest } from "../../../support/campaignBed";
 
 const root = mkdtempSync(join(tmpdir(), "try-"));
+const hasUserNamespace = spawnSync("unshare", ["-rm", "true"]).status === 0;
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 /** Runs the command in a new folder with these files. */
@@ -94,6 +95,19 @@ test("it takes a name from a stack that has no state, with the workers' environm
     );
     expect([status, stdout]).toEqual([0, "101 2C none\n"]);
     expect(stderr).toMatch(/a-00001 is done after [\d.]+ s\n.*disk: 1 of 500 MiB\n.*a-00001.out: 12 bytes/s);
+});
+
+(hasUserNamespace ? test : test.skip)("each task has an empty $HOME and /tmp, as on the site", async () => {
+    const card = `${basename(root)}.card`;
+    const command = `ls -A ~ >{output}; echo {input} >>~/card; echo {input} >>/tmp/${card}; cat ~/card /tmp/${card} >>{output}`;
+    const stages = ["a", "b"].map((name) => ({ name, kind: "each", command }));
+    const { stdout } = await runTry(
+        { "v.yaml": { kind: "validation", inputs: [__filename], stages } },
+        "v.yaml",
+        "--json",
+    );
+    expect(readResults(stdout)["b-00001.out"]).toBe("results/a-00001.out\n".repeat(2));
+    expect(existsSync(join("/tmp", card))).toBe(false);
 });
 
 test("a release's environment is loaded, and its first run is its own reference", async () => {

@@ -8,24 +8,21 @@ import { RECORDS, toManager } from "../../../unit/workloads/workQueue/samples";
 import { PATIENCE_MS, startManager } from "./taskBed";
 
 const CAMPAIGN = `
-def submit(category, cores, tag):
+def submit(category, tag):
     task = library.Task("exec sh _task.sh")
     task.specify_category(category)
     task.specify_tag(tag)
-    for resource, amount in dict(cores=cores, memory=100, disk=100, gpus=0).items():
-        getattr(task, f"specify_{resource}")(amount)
     manager.submit(task)
     return task
-submit("withdrawn", 1, "withdrawn")
-submit("campaign:job", 1, "1 left=700")
-submit("campaign:job", 1, "2 left=700")
+submit("withdrawn", "")
+submit("campaign:1c-500m-500d-0g:job", "1 left=700")
+submit("campaign:1c-500m-500d-0g:job", "2 left=700")
 manager.specify_num_tasks_left(700)
 open("ready", "w")
 while not os.path.exists("merge"):
     manager.wait(1)
-submit("campaign:merge-1", 4, "3 left=20")
-task = submit("campaign:merge-1", 4, "4 left=20")
-task.specify_tag("withdrawn")
+submit("campaign:4c-500m-500d-0g:merge-1", "3 left=20")
+submit("campaign:4c-500m-500d-0g:merge-1", "withdrawn").specify_end_time(10**7)
 manager.specify_num_tasks_left(720)
 open("merging", "w")
 while True:
@@ -37,12 +34,13 @@ for (const installation of installations)
         `${installation}: the tasks that a campaign holds back are counted, each with the size of its step`,
         async (bed) => {
             const process = await startManager(bed, "Work Queue", CAMPAIGN);
-            const manager = toManager({ ...RECORDS.debian, port: bed.port, network_interfaces: [] });
+            const listed = toManager({ ...RECORDS.debian, port: bed.port, network_interfaces: [] });
+            const manager = { ...listed, declared: { host: "127.0.0.1", port: bed.port } };
             const watcher = new ManagerWatcher("secret", new JobLedger());
             const count = async (): Promise<string> => {
                 const { queue, groups = [] } = (await watcher.read(manager)) ?? {};
                 const withCores = (cores: number): number =>
-                    groups.reduce((sum, { size, count: tasks }) => sum + (size.cores === cores ? tasks : 0), 0);
+                    groups.find(({ workerSize }) => workerSize === `${cores}c-500m-500d-0g`)?.count ?? 0;
                 return `${queue?.waiting} = ${withCores(1)} + ${withCores(4)}`;
             };
             try {

@@ -1,11 +1,12 @@
 /** Real workers in the scripts of their Mesos task leave real managers: a campaign's, and other people's. */
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { JobLedger } from "../../../../workloads/workQueue/program/jobs";
 import { askManager } from "../../../../workloads/workQueue/program/managers";
+import { sizeOfJob } from "../../../../workloads/workQueue/program/sizes";
 import { type CampaignBed, campaignTest, installations, production, waitFor } from "../../../support/campaignBed";
 import { until } from "../../../support/until";
-import { PATIENCE_MS, startManager, startWorker } from "./taskBed";
+import { JOB_SIZE, PATIENCE_MS, startManager, startWorker } from "./taskBed";
 
 const listStarts = (bed: CampaignBed): string =>
     bed
@@ -23,30 +24,21 @@ async function listJobs(bed: CampaignBed, ledger: JobLedger): Promise<void> {
 
 for (const installation of installations) {
     campaignTest(
-        `${installation}: after its life, a worker finishes both jobs, and the next job runs elsewhere meanwhile`,
+        `${installation}: after its life, a worker finishes its job, and the next one runs elsewhere`,
         async (bed) => {
-            await bed.start(production(3, `[ {job} = 3 ] || ${waitFor("go{job}")}`));
+            await bed.start(production(2, `[ {job} = 2 ] || ${waitFor("go")}`));
             await bed.until(({ state }) => state === "running");
-            const old = startWorker(bed, "old", { lifeSec: 1 });
-            await until(() => listStarts(bed) === "12", PATIENCE_MS);
+            const old = startWorker(bed, "old", { lifeSec: 1, size: JOB_SIZE });
+            await until(() => listStarts(bed) === "1", PATIENCE_MS);
             bed.write("old/age");
             await old.says("is leaving");
             const ledger = new JobLedger();
             await listJobs(bed, ledger);
-            expect(ledger.running?.map(({ isOfCampaign }) => isOfCampaign)).toEqual([true, true]);
-            bed.write("go1");
-            await bed.until(({ tasks }) => tasks.done === 1);
-            await sleep(3000);
-            expect(listStarts(bed)).toBe("12");
+            expect(ledger.running?.map(({ isOfCampaign }) => isOfCampaign)).toEqual([true]);
+            bed.write("go");
+            expect([await old.status, listStarts(bed)]).toEqual([0, "1"]);
             bed.addWorker();
-            await bed.until(({ tasks }) => tasks.done === 2);
-            bed.declare(production(4, `[ {job} = 3 ] || ${waitFor("go{job}")}`));
-            await until(() => listStarts(bed).length === 4, PATIENCE_MS);
-            bed.write("go2");
-            expect(await old.status).toBe(0);
-            bed.write("go4");
-            expect((await bed.ended()).state).toBe("passed");
-            expect(listStarts(bed)).toBe("1234");
+            expect([(await bed.ended()).state, listStarts(bed)]).toEqual(["passed", "12"]);
         },
         installation,
     );
@@ -97,30 +89,12 @@ for (const installation of installations) {
     );
 }
 
-campaignTest("a job that is evicted again and again does not fail", async (bed) => {
-    await bed.start(
-        production(
-            1,
-            `[ -e $BED/go ] || { until grep -q asked ../_log; do sleep 0.2; done; : >$MESOS_SANDBOX/warned; sleep 99; }`,
-            { retries: 0 },
-        ),
-    );
+campaignTest("a worker that is too large runs one job, as on its own size, and leaves", async (bed) => {
+    await bed.start(production(3, "echo $CORES $OMP_NUM_THREADS $MEMORY >$BED/size"));
     await bed.until(({ state }) => state === "running");
-    // Only the last loss needs to be a real eviction.
-    for (let lost = 1; lost < 25; lost++) {
-        bed.addWorker();
-        await until(() => bed.starts().length === lost, PATIENCE_MS);
-        await bed.killWorker("a");
-    }
-    const worker = startWorker(bed, "last");
-    await until(() => bed.starts().length === 25, PATIENCE_MS);
-    worker.signal("SIGTERM");
-    await worker.hasFile("warned");
-    worker.signal("SIGKILL");
-    await worker.hasFile(".status");
-    bed.write("go");
-    bed.addWorker();
-    expect((await bed.ended()).state).toBe("passed");
+    const size = sizeOfJob({ cores: 8, memMiB: 4000, diskMiB: 4000, gpus: 0 }, []);
+    expect(await startWorker(bed, "large", { size }).status).toBe(0);
+    expect([listStarts(bed), readFileSync(bed.path("size"), "utf8")]).toEqual(["1", "1 1 500\n"]);
 });
 
 const MANAGER = `

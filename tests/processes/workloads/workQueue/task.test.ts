@@ -39,7 +39,7 @@ function startTask(
     writeFileSync(worker, `#!/bin/sh\n${body}\n`, { mode: 0o755 });
     const config = createConfig({ [manager.system === "TaskVine" ? "vineWorker" : "worker"]: worker, lifeSec });
     const { command } = describeWorkerTask(id, "p", config.sizes[0] as Size, config, manager);
-    // A file, as in a sandbox: the watchdogs would keep a pipe open for some seconds after the task's end.
+    // A file, as in a sandbox: the supervisor's loops would keep a pipe open for some seconds after the task's end.
     const stderr = openSync(join(dir, "stderr"), "w");
     const child = spawn("/bin/sh", ["-c", command?.value ?? ""], {
         env: { PATH: path, MESOS_SANDBOX: dir, WORKER_HOST_CACHE: hostCache },

@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { type Size, sizeOfJob } from "../../../../workloads/workQueue/program/sizes";
 import { describeWorkerTask } from "../../../../workloads/workQueue/program/task";
 import type { System } from "../../../../workloads/workQueue/program/versions";
 import type { CampaignBed } from "../../../support/campaignBed";
@@ -9,6 +10,8 @@ import { until } from "../../../support/until";
 import { createConfig, RECORDS, SAME, toManager } from "../../../unit/workloads/workQueue/samples";
 
 const SIZE = { name: "large", cores: 2, cpus: 2, memMiB: 4000, diskMiB: 5000, gpus: 0 };
+/** That of a campaign without `resources`. */
+export const JOB_SIZE = sizeOfJob({ cores: 1, memMiB: 500, diskMiB: 500, gpus: 0 }, []);
 export const PATIENCE_MS = 90_000;
 
 /** The script looks at a worker's age after each `sleep 2`, which lasts until there is a file `age` or a notice. Jobs sleep as usual. */
@@ -21,17 +24,17 @@ exec /bin/sleep 0.1
 interface WorkerOptions {
     readonly lifeSec?: number;
     readonly isVine?: boolean;
-    readonly diskMiB?: number;
+    readonly size?: Size;
 }
 
 /** It connects to the bed's port. */
 export function startWorker(
     bed: CampaignBed,
     name: string,
-    { lifeSec, isVine = false, diskMiB = SIZE.diskMiB }: WorkerOptions = {},
+    { lifeSec, isVine = false, size = SIZE }: WorkerOptions = {},
 ) {
     const program = `${bed.bin}/${isVine ? "vine_worker" : "work_queue_worker"}`;
-    const options = `--single-shot -t 60 -b 1 --cores 2 --memory 4000 --disk ${diskMiB} --gpus 0 -P ${bed.path("password")}`;
+    const options = `--single-shot -t 60 -b 1 --cores ${size.cores} --memory ${size.memMiB} --disk ${size.diskMiB} --gpus 0 -P ${bed.path("password")}`;
     const worker = bed.write(
         `${name}.sh`,
         `#!/bin/sh\n[ $# = 1 ] && exit\nshift $(($# - 2))\nexec ${program} ${options} "$@" 127.0.0.1 ${bed.port}\n`,
@@ -43,12 +46,13 @@ export function startWorker(
     const { command } = describeWorkerTask(
         name,
         "p",
-        { ...SIZE, diskMiB },
+        size,
         config,
         toManager(isVine ? RECORDS.vine716 : { ...SAME, version: "" }),
     );
     const PATH = `${bed.path(name)}:${process.env["PATH"] ?? ""}`;
-    const env = { ...process.env, PATH, MESOS_SANDBOX: bed.path(name), BED: bed.dir };
+    const variables = (command?.environment?.variables ?? []).map(({ name: key, value }) => [key, value] as const);
+    const env = { ...process.env, ...Object.fromEntries(variables), PATH, MESOS_SANDBOX: bed.path(name), BED: bed.dir };
     const task = spawn("/bin/sh", ["-c", command?.value ?? ""], {
         env,
         stdio: "ignore",

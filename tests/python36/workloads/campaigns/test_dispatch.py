@@ -4,14 +4,15 @@ import os
 import random
 from collections import Counter
 from pathlib import Path
-from typing import Any, List
+from typing import Any, Dict, List, Optional
 
 import pytest
-from campaign_bed import LEAVING, MIB, Bed, make_settings
+from campaign_bed import MIB, Bed, make_settings
 from fake_clock import Clock
 from fake_work_queue import READY, RUNNING, Work
 
 JOB = "job-000001"
+EVICTION = {"reason": "it was evicted", "cause": "eviction"}
 STORE = "https://store.invalid/run"
 
 
@@ -25,11 +26,10 @@ def list_ends(bed: Bed, task: str = JOB) -> List[Any]:
 
 
 class TestQueue:
-    @pytest.mark.parametrize("cores", [1, 4])
-    def test_many_workers_fill_in_seconds_and_then_few_tasks_wait(self, bed: Bed, cores: int) -> None:
+    def test_many_workers_fill_in_seconds_and_then_few_tasks_wait(self, bed: Bed) -> None:
         bed.pool.behave = lambda *_: Work(sec=900)
         bed.start(make_settings(5000))
-        bed.pool.add("a", 200, cores, slots=1)
+        bed.pool.add("a", 200)
         assert bed.until(lambda: len(bed.pool.begun) == 200) <= 6
         bed.wait(5)
         waiting = bed.pool.list_tasks(READY)
@@ -93,10 +93,10 @@ class TestStarts:
     def test_each_start_has_its_host_its_end_and_its_peaks(self, bed: Bed) -> None:
         bed.pool.behave = lambda *_: Work(sec=100, notes="memKiB 1024\nmemKiB 4096\ndiskKiB 1025")
         bed.start(make_settings(1))
-        for host, notice in (("a", ""), ("b", LEAVING)):
-            bed.pool.add(host)
-            bed.wait(20)
-            bed.pool.lose(bed.pool.workers[0], notice)
+        bed.pool.add("a")
+        bed.wait(20)
+        bed.pool.lose(bed.pool.workers[0])
+        self.lose_workers(bed, 1, EVICTION)
         bed.pool.add("c")
         bed.wait(20)
         bed.start(make_settings(1))
@@ -104,7 +104,7 @@ class TestStarts:
         history = bed.read_history()[JOB]
         assert [(start["host"], start["end"]) for start in history] == [
             ("a", "its worker was lost"),
-            ("b", "its worker was asked to leave"),
+            ("a", "its worker ended: it was evicted"),
             ("c", "the campaign's manager stopped"),
             ("c", "done"),
         ]
@@ -114,25 +114,34 @@ class TestStarts:
         bed.start(make_settings(1))
         assert bed.read_history()[JOB] == history
 
-    def lose_workers(self, bed: Bed, count: int, notice: str = "") -> None:
+    def lose_workers(self, bed: Bed, count: int, end: Optional[Dict[str, str]] = None) -> None:
+        """`end`: what the framework says. Without it, somebody else has started the workers."""
         for _ in range(count):
-            bed.pool.add("a")
+            bed.pool.add("a", is_of_framework=end is not None)
             bed.wait(3)
-            bed.pool.lose(bed.pool.workers[0], notice)
-        bed.wait(2)
+            worker = bed.pool.workers[0]
+            bed.pool.lose(worker)
+            bed.wait(2)
+            bed.run.explain_losses([{"id": worker.id, **end}] if end else [])
 
-    def test_the_framework_says_why_a_worker_has_ended(self, bed: Bed) -> None:
-        bed.start(make_settings(1))
-        self.lose_workers(bed, 1)
-        now_ms = bed.clock.now * 1000
-        bed.run.explain_losses([{"host": "a", "timeMs": now_ms - 9000, "reason": "it was an earlier one"}])
+    @pytest.mark.parametrize("limit, cause", [("memory", "out of memory"), ("disk", "out of disk space")])
+    def test_a_job_fails_when_mesos_ends_its_worker_for_a_limit(self, bed: Bed, limit: str, cause: str) -> None:
+        bed.start(make_settings(1, retries=0))
+        self.lose_workers(bed, 1, {"reason": "Mesos ended it", "cause": limit})
+        assert not bed.finish()["passed"]
+        assert (list_ends(bed), bed.report()["failures"][0]["cause"]) == ([cause], cause)
+
+    @pytest.mark.parametrize("is_cancelled", [False, True])
+    def test_a_job_is_not_blamed_for_its_neighbour_and_waits_only_briefly(self, bed: Bed, is_cancelled: bool) -> None:
+        bed.start(make_settings(1, retries=0))
+        self.lose_workers(bed, 1, {"id": "the neighbour", "reason": "Mesos ended it", "cause": "memory"})
         assert bed.report()["hasUnexplainedLosses"]
-        ends = [("b", 2, "it was another host's"), ("a", 1, "it was evicted"), ("a", -20, "it was a later one")]
-        bed.run.explain_losses(
-            [{"host": host, "timeMs": now_ms - 1000 * ago, "reason": why} for host, ago, why in ends]
-        )
-        assert list_ends(bed) == ["its worker ended: it was evicted"]
-        assert not bed.report()["hasUnexplainedLosses"]
+        for action in ["cancel", "resume"] if is_cancelled else []:
+            bed.run.act(action, None)
+        bed.pool.add("b")
+        assert bed.until(lambda: len(bed.pool.begun) == 2) <= 22
+        assert bed.finish()["passed"]
+        assert list_ends(bed) == ["its worker was lost", "done"]
 
     def test_a_job_that_ends_its_workers_is_named_early_and_fails_in_the_end(self, bed: Bed) -> None:
         bed.start(make_settings(1, retries=0))
@@ -143,7 +152,7 @@ class TestStarts:
 
     def test_evictions_are_counted_but_never_fail_a_job(self, bed: Bed) -> None:
         bed.start(make_settings(1, retries=0))
-        self.lose_workers(bed, 30, LEAVING)
+        self.lose_workers(bed, 30, EVICTION)
         report = bed.report()
         assert (report["losses"][0]["count"], report["failures"], "looping" in report) == (30, [], False)
 
@@ -180,15 +189,16 @@ class TestSpace:
         bed.wait(12)
         assert bed.report()["shortfall"]["neededBytes"] == (8 + 9 + 9) * MIB
 
-    def test_a_merge_asks_for_the_disk_that_its_inputs_need_or_says_that_no_worker_has_it(self, bed: Bed) -> None:
+    def test_a_merge_asks_for_the_disk_that_its_inputs_need_or_says_that_no_agent_has_it(self, bed: Bed) -> None:
         bed.pool.behave = lambda *_: Work(size=4 * MIB)
-        bed.start(make_settings(5, fan_in=5))
+        bed.start(make_settings(5, fan_in=5, workerDiskMiB=15))
         bed.pool.add("a", 5, disk_mib=15)
         bed.wait(20)
         assert bed.report()["oversized"] == {"task": "merge-1-00001", "neededMiB": 21, "workerMiB": 15}
+        bed.run.reconfigure(make_settings(5, fan_in=5, workerDiskMiB=100))
         bed.pool.add("b", disk_mib=100)
         bed.wait(5)
-        assert [task.given["disk"] for task in bed.pool.list_tasks(RUNNING)] == [43]
+        assert [task.given["category"] for task in bed.pool.list_tasks(RUNNING)] == ["campaign:1c-1m-80d-0g:merge-1"]
 
     def test_results_that_a_task_had_to_drop_hold_it_back(self, bed: Bed) -> None:
         bed.pool.behave = lambda *_: Work(size=0, notes=f"droppedBytes {2 * MIB}")
@@ -258,7 +268,7 @@ def test_whatever_happens_the_record_has_each_start_and_the_merge_each_job(bed: 
     pool.behave = lambda *_: Work(sec=draw.uniform(0.1, 9), status=int(draw.random() < 0.1))
     bed.start(make_settings(jobs, fan_in=3, retries=20))
     for host in "abc":
-        pool.add(host, cores=draw.randint(1, 3))
+        pool.add(host, draw.randint(1, 3), is_of_framework=True)
     for _ in range(12):
         bed.wait(draw.uniform(0, 8))
         event, worker = draw.randrange(5), draw.choice(pool.workers)
@@ -271,8 +281,10 @@ def test_whatever_happens_the_record_has_each_start_and_the_merge_each_job(bed: 
         elif event == 2:
             bed.run.act("retry", f"job-{draw.randint(1, jobs):06}")
         else:
-            pool.lose(worker, draw.choice(["", LEAVING]))
-            pool.add(worker.host, cores=worker.cores)
+            pool.lose(worker)
+            pool.add(worker.host, is_of_framework=True)
+            bed.wait(draw.uniform(0, 2))
+            bed.run.explain_losses([{"id": worker.id, **EVICTION}] if event == 3 else [])
     summary = bed.finish()
     assert (summary["passed"], len(summary["results"])) == (True, jobs)
     merges = sorted(path.name for path in Path("results").glob("merge*"))

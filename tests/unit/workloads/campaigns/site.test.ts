@@ -118,20 +118,6 @@ describe("inputsFrom", () => {
     });
 });
 
-test("a task that fits no worker is told how large the workers are", () => {
-    expect(faultsOf(siteWith({ [`${pilot} resources cores`]: 64 }))).toMatchObject([
-        {
-            allowed: expect.stringMatching(/\(1 core, \d+ MiB memory, \d+ MiB disk/) as string,
-            fix: expect.stringContaining("smaller `resources`") as string,
-        },
-    ]);
-});
-
-test.each(["resources", "merge resources"])("too large %s get one error", (field) => {
-    const site = siteWith({ [`${pilot} merge`]: { ...merge }, [`${pilot} ${field} cores`]: 64 });
-    expect(faultsOf(site)).toMatchObject([{ code: "CAMPAIGN_SIZE", path: `${pilot} ${field}`.replaceAll(" ", ".") }]);
-});
-
 test.each<[string, string[]]>([
     ["{event} {event}", ["did you mean {events}?"]],
     ["--event={event}", ["did you mean {events}?"]],

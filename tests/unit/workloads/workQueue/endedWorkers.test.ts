@@ -28,7 +28,7 @@ function startWorker() {
     update({ state: "TASK_RUNNING" });
     review();
     const listReasons = (): string[] => tracker.listEnded(PROJECT, Date.now()).map(({ reason }) => reason);
-    return { tracker, site, update, review, listReasons };
+    return { id, tracker, site, update, review, listReasons };
 }
 
 const DISK = "Disk usage (800MB) exceeds quota (600MB)";
@@ -45,7 +45,7 @@ test.each<[Omit<TaskStatus, "task_id">[], string[]]>([
         [{ state: "TASK_FAILED", message: "Command exited with status 137" }],
         ["it failed: Command exited with status 137"],
     ],
-    // These lose no job, and would be taken for the cause of a neighbour's loss.
+    // These lose no job.
     [[{ state: "TASK_FINISHED" }], []],
     [[{ state: "TASK_KILLING" }, { state: "TASK_KILLED" }], []],
     [[{ state: "TASK_FAILED", message: "Command exited with status 75" }], []],
@@ -60,12 +60,12 @@ test.each<[Waiting | undefined, string]>([
     [work(2, { project: "v" }, { role: "relval" }), "it gave way to the role relval"],
     [undefined, "its host was drained"],
 ])("an eviction names its cause (%#)", (waiting, reason) => {
-    const { site, update, review, listReasons } = startWorker();
+    const { tracker, site, update, review } = startWorker();
     if (waiting === undefined) site.troubles = { "0": "draining" };
     review(...(waiting === undefined ? [] : [waiting]));
     update({ state: "TASK_KILLING" });
     update({ state: "TASK_KILLED" });
-    expect(listReasons()).toEqual([reason]);
+    expect(tracker.listEnded(PROJECT, Date.now())).toMatchObject([{ reason, cause: "eviction" }]);
 });
 
 test("the list keeps the newest thousand, for an hour", () => {
@@ -79,8 +79,8 @@ test("the list keeps the newest thousand, for an hour", () => {
 });
 
 test("the client finds the leader among the members, and returns nothing without one", async () => {
-    const { tracker, update } = startWorker();
-    update({ state: "TASK_LOST" });
+    const { id, tracker, update } = startWorker();
+    update({ state: "TASK_FAILED", reason: "REASON_CONTAINER_LIMITATION_DISK", message: DISK });
     const servers = await Promise.all(
         [undefined, { tracker }].map((framework) =>
             startHttpServer(
@@ -92,7 +92,7 @@ test("the client finds the leader among the members, and returns nothing without
     const urls = servers.map((server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`);
     try {
         expect(await fetchEndedWorkers(["no URL", ...urls], PROJECT)).toEqual([
-            { host: "0", address: "192.0.2.7", timeMs: expect.any(Number) as number, reason: "its agent was lost" },
+            { id, timeMs: expect.any(Number) as number, reason: `Mesos ended it: ${DISK}`, cause: "disk" },
         ]);
         expect(await fetchEndedWorkers(urls, "other")).toEqual([]);
         expect(await fetchEndedWorkers(urls.slice(0, 1), PROJECT)).toEqual([]);

@@ -1,12 +1,14 @@
 /** Catalogs and managers over real sockets, with all kinds of failures. */
 import type { TlsOptions } from "node:tls";
 import { makeAuthority } from "../../../../clients/x509/issue";
+import { JobLedger } from "../../../../workloads/workQueue/program/jobs";
+import { ManagerWatcher } from "../../../../workloads/workQueue/program/managerWatcher";
 import { askManager } from "../../../../workloads/workQueue/program/managers";
 import { QueueWatcher } from "../../../../workloads/workQueue/program/queueWatcher";
 import { FakeCatalog, FakeManager } from "../../../fakes/workqueue";
 import { hostTest } from "../../../support/hostTest";
 import { until } from "../../../support/until";
-import { category, MIXED, MIXED_TASKS, RECORDS, SAME, VINE_TASKS } from "./samples";
+import { MIXED, MIXED_TASKS, RECORDS, SAME, toManager, VINE_TASKS } from "./samples";
 
 const stops: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -92,46 +94,40 @@ describe("the watcher", () => {
         expect(one.questions).toEqual(["queue_status", "task_status", "queue_status"]);
     });
     describe("counts the tasks that a manager holds back", () => {
-        const task = (taskid: number, step: string, state: string, tag: string, cores = 1): object => ({
-            ...{ taskid, category: `campaign:${step}`, state, tag },
-            ...{ cores, memory: state === "RUNNING" ? 500 : 100, disk: 50 },
-        });
-        /** As CCTools 7 answers: the sums do not show the sizes. */
-        async function watch(left: number, names: readonly string[], tasks: readonly object[]) {
-            const [catalog, one] = [await startCatalog(), await startManager()];
-            catalog.records = [record(one.port)];
-            const categories = names.map((name) => category(name, 1));
-            one.queue = [{ ...SAME, categories, tasks_left: left, tasks_waiting: 1, tasks_on_workers: 1 }];
-            one.tasks = tasks;
-            const watcher = createWatcher(catalog);
-            const count = async (): Promise<string[]> =>
-                ((await watcher.readBacklogs())[0]?.groups ?? []).map(({ size, count: n }) => `${n} × ${size.cores}`);
-            return { one, watcher, count };
-        }
-        afterEach(() => jest.restoreAllMocks());
+        const [SMALL, LARGE] = ["1c-500m-500d-0g", "4c-500m-500d-0g"];
+        const [JOB, QA, MERGE] = [`campaign:${SMALL}:job`, `campaign:${SMALL}:qa`, `campaign:${LARGE}:merge-1`];
 
-        test("without listing them again if all are alike", async () => {
-            const tasks = [task(1, "job", "RUNNING", "1 left=99"), task(2, "job", "WAITING", "2 left=98")];
-            const { one, watcher, count } = await watch(98, ["campaign:job"], tasks);
-            expect([await count(), watcher.managers[0]?.waiting]).toEqual([["100 × 1"], 99]);
-            const laterMs = Date.now() + 10_000;
-            jest.spyOn(Date, "now").mockReturnValue(laterMs);
-            expect(await count()).toEqual(["100 × 1"]);
-            expect(one.questions).toEqual(["queue_status", "task_status", "queue_status"]);
+        /** Each category has one waiting task. */
+        async function watch(left: number, names: readonly string[], tasks: readonly object[], isCampaign = true) {
+            const one = await startManager();
+            const categories = names.map((name) => ({ category: name, tasks_waiting: 1 }));
+            one.queue = [{ ...SAME, categories, tasks_left: left, tasks_waiting: names.length, tasks_on_workers: 0 }];
+            one.tasks = tasks;
+            const declared = isCampaign ? { host: "127.0.0.1", port: one.port } : undefined;
+            const manager = { ...toManager(record(one.port)), addresses: [one.address], declared };
+            const { queue, groups = [] } = (await new ManagerWatcher(undefined, new JobLedger()).read(manager)) ?? {};
+            const counts = groups.map(({ workerSize, count }) => `${count} × ${workerSize}`);
+            return { waiting: queue?.waiting, counts, questions: one.questions };
+        }
+
+        test("without listing them if all have one size, and without the placeholder", async () => {
+            expect(await watch(98, [JOB, QA, "withdrawn"], [])).toEqual({
+                waiting: 100,
+                counts: [`100 × ${SMALL}`],
+                questions: ["queue_status"],
+            });
         });
         test("by step, also for one whose tasks have all been taken", async () => {
-            const tasks = [task(1, "merge-1", "RUNNING", "1 left=10", 4), task(2, "job", "WAITING", "2 left=90")];
-            const { count } = await watch(100, ["campaign:job", "campaign:merge-1"], tasks);
-            expect(await count()).toEqual(["1 × 4", "1 × 1", "10 × 4", "90 × 1"]);
+            const tasks = [
+                { taskid: 1, category: MERGE, state: "RUNNING", tag: "1 left=10" },
+                { taskid: 2, category: JOB, state: "WAITING", tag: "2 left=90" },
+                { taskid: 3, category: JOB, state: "RUNNING", tag: "3 left=5" },
+            ];
+            expect((await watch(100, [JOB, MERGE], tasks)).counts).toEqual([`91 × ${SMALL}`, `11 × ${LARGE}`]);
         });
-        test("but not withdrawn ones", async () => {
-            const tasks = [task(1, "job", "RUNNING", "1 left=0"), task(2, "job", "WAITING", "withdrawn")];
-            const { watcher, count } = await watch(0, ["campaign:job"], tasks);
-            expect([await count(), watcher.managers[0]?.waiting]).toEqual([["1 × 1"], 0]);
-        });
-        test("but not those of makeflow, which may not be ready", async () => {
-            const { watcher, count } = await watch(98, ["default"], MIXED_TASKS.slice(0, 2));
-            expect([await count(), watcher.managers[0]?.waiting]).toEqual([["2 × 1"], 1]);
+        test("but not those of other managers, which may not be ready and cannot choose their sizes", async () => {
+            const { waiting, counts } = await watch(98, [JOB], MIXED_TASKS.slice(0, 1), false);
+            expect([waiting, counts]).toEqual([1, ["1 × undefined"]]);
         });
     });
     test("ignores managers that have ended, and gives no workers to those that are silent or have another password", async () => {

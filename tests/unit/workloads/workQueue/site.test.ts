@@ -168,9 +168,9 @@ test.each<[string, Record<string, unknown>, string]>([
         "CAMPAIGN_PROJECT workloads.productions.pilot",
     ],
     [
-        "tasks that fit no worker",
-        { [`${pilot} resources memMiB`]: 64000 },
-        "CAMPAIGN_SIZE workloads.productions.pilot.resources",
+        "a volume in the jobs' /tmp",
+        { [`${queue} volumes`]: [{ host: "/scratch", container: "/tmp/data" }] },
+        "CAMPAIGN_VOLUME workloads.workQueue.volumes[0]",
     ],
     [
         "jobs that are all the same",

@@ -13,16 +13,16 @@ from .flow import Flow
 from .plan import Json
 from .query import describe_task
 from .report import Report
-from .starts import ASKED_TO_LEAVE, LOST_WORKER, Starts, count_starts, list_history
+from .starts import LOST_WORKER, Starts, count_starts, list_history
 
-OUT_OF_MEMORY = "out of memory"
+# By the cause of a worker's end. Its only job has exceeded the limit.
+EXCESSES = {"memory": "out of memory", "disk": OUT_OF_DISK}
 # A task that ends its worker would otherwise go from one to the next for ever.
 MAX_LOST_WORKERS = 25
 LOST_WORKERS = f"it lost its worker {MAX_LOST_WORKERS} times"
 MAX_CAUSE_CHARS = 300
 # Of a running task, in the report of each second.
 EARLIER_STARTS = 3
-NOTICE_SEARCH_BYTES = 2**20
 # Bash quotes a command that has crashed, with what pipes.ts has added.
 GUARDED_COMMAND = re.compile(r"\( _pipe_enter && :; (.*) \)")
 
@@ -79,16 +79,18 @@ class Attempt:
         if self.order.inbox.close() and not has_ended:
             self._flow.note_contested([self.key])
 
-    def conclude_loss(self, outcome: Outcome, starts: Starts) -> Ending:
-        """The youngest job is evicted first, so it can be the same one many times."""
-        if self._flow.plan.settings["leavingNotice"] in logs.read_end(self.order.inbox.log, NOTICE_SEARCH_BYTES):
-            self._flow.put_back(self.key)
-            return Ending("evicted", ASKED_TO_LEAVE)
+    def conclude_loss(self, outcome: Outcome, starts: Starts, worker_end: Json) -> Ending:
+        """`worker_end`: `EndedWorker` in clients/endedWorkers.ts, or empty if the framework has not said why."""
+        cause = worker_end.get("cause")
+        if cause in EXCESSES:
+            return self.conclude(outcome._replace(error=EXCESSES[cause], has_run=True), self.read_report())
+        reason = f"its worker ended: {worker_end['reason']}" if worker_end else LOST_WORKER
         earlier = starts.list_lost_in_a_row(self.key)
-        if len(earlier) + 1 < MAX_LOST_WORKERS:
+        # The youngest job is evicted first, so it can be the same one many times.
+        if cause == "eviction" or len(earlier) + 1 < MAX_LOST_WORKERS:
             self._flow.put_back(self.key)
-            return Ending("lost", LOST_WORKER)
-        known = [f"; {reason}" for reason in earlier if reason != LOST_WORKER]
+            return Ending("evicted" if cause == "eviction" else "lost", reason)
+        known = [f"; {one}" for one in [reason, *earlier] if one != LOST_WORKER]
         return self.conclude(outcome._replace(error=LOST_WORKERS + "".join(known[:1])), self.read_report())
 
     def conclude(self, outcome: Outcome, report: Report, is_excused: bool = False, is_final: bool = False) -> Ending:
@@ -163,19 +165,12 @@ class Attempt:
             audit.check_inputs(self._flow, self.key)
         return self._flow.find_basis(self.key) != self._basis
 
-    def _list_last_lines(self) -> List[str]:
-        return [line for line in logs.last_lines(self.id) if line != self._flow.plan.settings["leavingNotice"]]
-
     def _read_last_line(self) -> str:
-        line = re.sub(r"\x1b\[[\d;]*m", "", "".join(self._list_last_lines()[-1:])).replace("\t", " ")
+        line = re.sub(r"\x1b\[[\d;]*m", "", "".join(logs.last_lines(self.id)[-1:])).replace("\t", " ")
         return GUARDED_COMMAND.sub(r"\1", "".join(filter(str.isprintable, line))).strip()[:MAX_CAUSE_CHARS]
 
     def _explain(self, outcome: Outcome) -> Tuple[str, str]:
         """Returns the cause, and the same without what differs between tasks."""
-        settings, lines = self._flow.plan.settings, self._list_last_lines()
-        for mark, cause in ((settings["outOfMemoryMark"], OUT_OF_MEMORY), (settings["outOfDiskMark"], OUT_OF_DISK)):
-            if any(line.startswith(mark) for line in lines):
-                return cause, cause
         if outcome.error:
             return outcome.error, outcome.error
         status, line = f"exit status {outcome.status}", self._read_last_line()

@@ -4,7 +4,7 @@ import logging
 import statistics
 import time
 from collections import Counter, defaultdict, deque
-from typing import Deque, Dict, FrozenSet, List, Set
+from typing import Deque, Dict, FrozenSet, List, NamedTuple, Optional, Set
 
 from . import files, merges
 from .attempt import Attempt, Ending
@@ -22,6 +22,14 @@ from .starts import Starts
 SAMPLES = 200
 Avoided = Dict[int, FrozenSet[str]]
 PROBE_KEY = 0
+# How long a task that has lost its worker waits for the framework's reason, which decides whether it has failed.
+EXPLAINED_WITHIN_SEC = 20
+
+
+class Loss(NamedTuple):
+    worker_id: str
+    outcome: Outcome
+    deadline: float
 
 
 class Dispatcher:
@@ -29,15 +37,16 @@ class Dispatcher:
         self._flow = flow
         self._engine = engine
         self._retries = Retries(flow.record)
-        self._openings = Openings(lambda: engine.survey_workers().free_cores)
+        self._openings = Openings(lambda: engine.survey_workers().idle)
         self.starts = Starts(flow.record)
         self._obstacles = Obstacles(flow, self.starts)
         self.space = Space(flow)
         self.attempts: Dict[int, Attempt] = {}
+        # Of attempts that wait for the reason.
+        self._losses: Dict[int, Loss] = {}
         self.workers = Workers()
         self.health = Health(self._replace_worker_sec)
         self.last_activity = time.time()
-        self._largest_disk_mib = 0
         # Of the latest successes, by stage.
         self.durations: Dict[str, Deque[float]] = defaultdict(lambda: deque(maxlen=SAMPLES))
         # Where tasks succeeded before this manager started. Retries wait for these hosts as they did then.
@@ -56,10 +65,6 @@ class Dispatcher:
     @property
     def _replace_worker_sec(self) -> float:
         return float(self._flow.plan.settings["replaceWorkerSec"])
-
-    @property
-    def _worker_disk_mib(self) -> int:
-        return max(self._largest_disk_mib, int(self._flow.plan.settings.get("workerDiskMiB", 0)))
 
     def trust_all_hosts(self) -> None:
         self.health = Health(self._replace_worker_sec)
@@ -116,7 +121,7 @@ class Dispatcher:
     def _submit(self, key: int, avoided: FrozenSet[str], free_bytes: int) -> None:
         known = self.starts.nodes
         nodes = {node for host in avoided for node in known.get(host) or self._engine.names.list_reported(host)}
-        disk_mib = request_disk(self._flow, key, self._worker_disk_mib).mib
+        disk_mib = request_disk(self._flow, key).mib
         attempt = Attempt(
             self._flow, key, Terms(disk_mib, max(0, free_bytes), sorted(nodes), key in self._obstacles.indirect_tasks)
         )
@@ -146,6 +151,9 @@ class Dispatcher:
 
     def take_back(self, key: int, reason: str = "the campaign took it back") -> None:
         """Ends an attempt without counting it."""
+        if key in self._losses:
+            self._conclude_loss(key, {})
+            return
         attempt, place = self.attempts.pop(key), self.running.get(key)
         self._engine.cancel(key)
         if attempt.start and place:
@@ -163,9 +171,24 @@ class Dispatcher:
         turn = self._engine.wait()
         self._note_starts(turn)
         for key, outcome in turn.ended.items():
-            self._conclude(key, outcome, has_ended=not outcome.is_lost, is_excused=excuse_failures)
             if not outcome.is_lost:
+                self._conclude(key, outcome, has_ended=True, is_excused=excuse_failures)
                 self._openings.note_end()
+                continue
+            worker_id = "".join(self.attempts[key].read_report().list_values("worker")[:1])
+            self._losses[key] = Loss(worker_id, outcome, time.time() + EXPLAINED_WITHIN_SEC)
+            # The framework knows nothing of workers that others have started.
+            if not worker_id:
+                self._conclude_loss(key, {})
+
+    def explain_losses(self, worker_ends: List[Json]) -> None:
+        ends = {end["id"]: end for end in worker_ends}
+        for key, loss in list(self._losses.items()):
+            if loss.worker_id in ends:
+                self._conclude_loss(key, ends[loss.worker_id])
+
+    def _conclude_loss(self, key: int, worker_end: Json) -> None:
+        self._conclude(key, self._losses.pop(key).outcome, has_ended=False, worker_end=worker_end)
 
     def _note_starts(self, turn: Turn) -> None:
         for key, (host, began) in turn.started.items():
@@ -191,7 +214,13 @@ class Dispatcher:
         self._flow.put_back(attempt.key)
 
     def _conclude(
-        self, key: int, outcome: Outcome, has_ended: bool, is_excused: bool = False, is_final: bool = False
+        self,
+        key: int,
+        outcome: Outcome,
+        has_ended: bool,
+        is_excused: bool = False,
+        is_final: bool = False,
+        worker_end: Optional[Json] = None,
     ) -> None:
         attempt = self.attempts.pop(key)
         report, start = attempt.read_report(), attempt.start or {}
@@ -202,8 +231,8 @@ class Dispatcher:
         self._retries.forget(key)
         self.last_activity = time.time()
         is_outage = report.has("outage") and self._obstacles.outages.excuses(key)
-        if outcome.is_lost:
-            ending = attempt.conclude_loss(outcome, self.starts)
+        if worker_end is not None:
+            ending = attempt.conclude_loss(outcome, self.starts, worker_end)
         else:
             ending = attempt.conclude(outcome, report, is_excused or is_outage, is_final)
         self.starts.end(start, ending.kind, ending.reason, outcome.sec, report)
@@ -237,12 +266,9 @@ class Dispatcher:
     def survey(self) -> None:
         """Does what is due about once a second."""
         self.workers = self._engine.survey_workers()
-        self._openings.limit(self.workers.free_cores)
-        if self.workers.largest_disk_mib > self._worker_disk_mib:
-            self._largest_disk_mib = self.workers.largest_disk_mib
-            # Their requests depend on it.
-            for key in [key for key in self._engine.waiting if key >= STEP]:
-                self.take_back(key)
+        self._openings.limit(self.workers.idle)
+        for key in [key for key, loss in self._losses.items() if loss.deadline < time.time()]:
+            self._conclude_loss(key, {})
         for key, place in list(self.running.items()):
             self._inspect(self.attempts[key], time.time() - place.began)
         if self.running:
@@ -263,4 +289,4 @@ class Dispatcher:
             self.end(key, f"it exceeded its time limit of {limit_sec} s")
 
     def describe_obstacles(self) -> Json:
-        return self._obstacles.describe(self._engine.waiting, self._worker_disk_mib)
+        return {**self._obstacles.describe(self._engine.waiting), "hasUnexplainedLosses": bool(self._losses)}

@@ -21,7 +21,7 @@ except ImportError:
 
 # The tasks of an unresponsive worker are reassigned after twice this time.
 KEEPALIVE_SEC = 30
-# The framework does not count tasks with this tag. No worker has a feature of this name.
+# The tag of tasks that are not wanted. No worker has a feature of this name.
 WITHDRAWN = "withdrawn"
 OUT_OF_DISK = "out of disk space"
 
@@ -37,7 +37,7 @@ LOSSES = (library.WORK_QUEUE_RESULT_TASK_TIMEOUT, library.WORK_QUEUE_RESULT_MAX_
 class Order(NamedTuple):
     """What Work Queue needs for one attempt. Files and texts are listed by their names in the sandbox."""
 
-    category: str
+    step: str
     resources: Json
     texts: Dict[str, str]
     # All tasks of a worker get writable links to one copy of these, so a task's steps must copy or remove them.
@@ -70,8 +70,12 @@ class Turn(NamedTuple):
 
 class Workers(NamedTuple):
     connected: int = 0
-    free_cores: int = 0
-    largest_disk_mib: int = 0
+    idle: int = 0
+
+
+def name_size(resources: Json) -> str:
+    """The framework starts workers of this size. `findSize` in workQueue/program/sizes.ts reads the name."""
+    return "{cores}c-{memMiB}m-{diskMiB}d-{gpus}g".format(**resources)
 
 
 def prevent_start(task: Any) -> None:
@@ -115,6 +119,7 @@ class Engine:
         self.waiting: List[int] = []
         self.running: Dict[int, Place] = {}
         self._blocked: Set[str] = set()
+        self._categories: Set[str] = set()
         self.names = HostNames(settings.get("hostNamesFile"))
         # Seconds of work lost with workers, by step.
         self._lost_sec: Dict[int, float] = {}
@@ -149,6 +154,7 @@ class Engine:
             queue.submit(make_placeholder())
         self._queue = queue
         self._blocked = set()
+        self._categories = set()
 
     @property
     def is_open(self) -> bool:
@@ -181,6 +187,19 @@ class Engine:
         lost_sec = self._lost_sec.get(key // STEP)
         return str(key) if lost_sec is None else f"{key} lost={lost_sec:.0f}"
 
+    def _specify_size(self, task: Any, order: Order) -> None:
+        """A task without resources gets a whole worker that has its category's minimum (task_worker_box_size)."""
+        size = order.resources
+        category = f"campaign:{name_size(size)}:{order.step}"
+        if category not in self._categories:
+            self._categories.add(category)
+            least = {"cores": size["cores"], "memory": size["memMiB"], "disk": size["diskMiB"], "gpus": size["gpus"]}
+            self._queue.specify_category_min_resources(category, least)
+        task.specify_category(category)
+        # Debian 12's library would give it the worker's GPUs.
+        if size["gpus"] == 0:
+            task.specify_gpus(0)
+
     def submit(self, key: int, order: Order, rank: int, may_step_back: bool = False) -> None:
         """Tasks of a higher rank start first, and those of one rank in their order."""
         if self._queue is None:
@@ -188,7 +207,7 @@ class Engine:
         task = library.Task("exec sh _task.sh")
         task.key = key
         task.specify_tag(self._format_tag(key))
-        task.specify_category(f"campaign:{order.category}")
+        self._specify_size(task, order)
         # Of tasks with the same priority, Debian 12's library would start the newest first.
         task.specify_priority(rank * 10**10 - next(self._turns))
         if may_step_back:
@@ -198,11 +217,6 @@ class Engine:
             task.specify_feature(self._feature)
         # The least that the library allows: 0 means no limit.
         task.specify_max_retries(1)
-        task.specify_cores(order.resources["cores"])
-        task.specify_memory(order.resources["memMiB"])
-        task.specify_disk(order.resources["diskMiB"])
-        # Also if it is 0. Debian 12's library otherwise takes a number of GPUs from the other resources.
-        task.specify_gpus(order.resources["gpus"])
         # Other users of a worker's host can read the task's files, but not its environment.
         url, trust = self._locate_transfers()
         task.specify_environment_variable("MESOS_CAMPAIGN_URL", url + order.inbox.name)
@@ -232,6 +246,7 @@ class Engine:
         """A task that has declined stays on its worker until that has left, so that the next one is not sent there."""
         task = self._forget(key)
         task.key = None
+        # Not its category: CCTools 7 would keep counting the task in the former one.
         task.specify_tag(WITHDRAWN)
         prevent_start(task)
 
@@ -266,7 +281,7 @@ class Engine:
         if self._queue is None:
             return Workers()
         stats = self._queue.stats
-        return Workers(stats.workers_connected, max(0, stats.total_cores - stats.committed_cores), stats.max_disk)
+        return Workers(stats.workers_connected, stats.workers_idle)
 
     def block(self, hosts: Iterable[str]) -> None:
         """Sends no tasks to these hosts. Their addresses help the framework to keep new workers off them."""

@@ -44,11 +44,10 @@ class Obstacles:
         elif ending.kind in ("done", "failed"):
             self._looping.discard(key)
 
-    def describe(self, waiting: Iterable[int], worker_mib: int) -> Json:
+    def describe(self, waiting: Iterable[int]) -> Json:
         """Parts of `Progress` in manager.ts."""
         plan = self._flow.plan
         found: Json = {
-            "hasUnexplainedLosses": self._starts.has_unexplained_losses,
             "lackOfRoom": self.lack_of_room,
             "outage": self.outages.cause,
             "indirectHosts": sorted(self._indirect_hosts),
@@ -57,8 +56,9 @@ class Obstacles:
             reasons = self._starts.list_lost_in_a_row(key)
             reason = next((one for one in reasons if one != LOST_WORKER), "")
             found["looping"] = {"task": plan.task_id(key), "count": len(reasons), "reason": reason}
+        worker_mib = plan.settings.get("workerDiskMiB", 0)
         for key in waiting:
-            needed_mib = request_disk(self._flow, key, worker_mib).least_mib if key >= STEP else 0
+            needed_mib = request_disk(self._flow, key).least_mib if key >= STEP else 0
             if 0 < worker_mib < needed_mib:
                 found["oversized"] = {"task": plan.task_id(key), "neededMiB": needed_mib, "workerMiB": worker_mib}
         return found

@@ -14,8 +14,8 @@ QUIET_TURNS = 2
 
 
 class Openings:
-    def __init__(self, count_free_cores: Callable[[], int]) -> None:
-        self._count_free_cores = count_free_cores
+    def __init__(self, count_idle_workers: Callable[[], int]) -> None:
+        self._count_idle_workers = count_idle_workers
         self._free = 0
         self._quiet_turns = 0
 
@@ -32,11 +32,11 @@ class Openings:
         self._free = max(0, self._free - started)
         self._quiet_turns = self._quiet_turns + 1 if is_quiet and not started else 0
         if is_drained:
-            # Free cores alone would mislead where memory is what limits the workers.
-            self._free = min(max(self._free, GROWTH * started), self._count_free_cores())
+            # Idle workers alone would mislead: they may be blocked, or too small.
+            self._free = min(max(self._free, GROWTH * started), self._count_idle_workers())
         elif self._quiet_turns >= QUIET_TURNS:
             self._free = 0
 
-    def limit(self, free_cores: int) -> None:
+    def limit(self, idle_workers: int) -> None:
         """Workers may have left."""
-        self._free = min(self._free, free_cores)
+        self._free = min(self._free, idle_workers)

@@ -4,10 +4,10 @@ import functools
 import hashlib
 import os
 import shlex
-from typing import List, NamedTuple, Optional, Tuple
+from typing import List, NamedTuple, Optional, Sequence, Tuple
 
 from . import files
-from .engine import Order
+from .engine import Order, name_size
 from .files import UNSENT, Result
 from .flow import Flow
 from .inbox import Inbox
@@ -50,13 +50,17 @@ def digest_common_file(path: str) -> str:
 
 
 class Draft:
-    def __init__(self, task_id: str, category: str, resources: Json, is_indirect: bool = False) -> None:
+    def __init__(self, task_id: str, step: str, resources: Json, is_indirect: bool = False) -> None:
         self._is_indirect = is_indirect
-        self.order = Order(category, resources, {}, {}, {"_task.sh": f"{SCRIPTS}/_task.sh"}, Inbox(task_id))
+        self.order = Order(step, resources, {}, {}, {"_task.sh": f"{SCRIPTS}/_task.sh"}, Inbox(task_id))
         self.steps = [f"_task={task_id} _large_bytes={LARGE_BYTES}"]
 
     def add(self, *words: object) -> None:
         self.steps.append(call(*words))
+
+    def accept_worker(self, settings: Json, avoided_nodes: Sequence[str] = ()) -> None:
+        size = name_size(self.order.resources)
+        self.add("_accept_worker", settings.get("workerEnvironment", ""), size, *avoided_nodes)
 
     def use_credentials(self, settings: Json) -> None:
         for variable, path in settings["credentials"].items():
@@ -101,8 +105,8 @@ class Draft:
 def order_probe(settings: Json) -> Order:
     """Each CVMFS client sees a release only when its own catalog has expired, so the wait must be on a worker."""
     on_workers = settings["onWorkers"]
-    draft = Draft("probe", "_probe", {"cores": 1, "memMiB": 16, "diskMiB": 1, "gpus": 0})
-    draft.add("_accept_worker", settings.get("workerEnvironment", ""))
+    draft = Draft("probe", "_probe", settings["stages"][0]["resources"])
+    draft.accept_worker(settings)
     draft.add("_wait_for", on_workers["waitSec"], "waitSec", *on_workers["paths"])
     return draft.finish()
 
@@ -110,7 +114,7 @@ def order_probe(settings: Json) -> Order:
 def order_verification(settings: Json, questions: List[Tuple[object, ...]]) -> Order:
     """The first stage has room for an input. Any image will do, since the task makes no result."""
     draft = Draft("probe", "_probe", settings["stages"][0]["resources"])
-    draft.add("_accept_worker", "")
+    draft.accept_worker({})
     draft.use_credentials(settings)
     draft.use_storage(settings)
     for question in questions:
@@ -122,7 +126,7 @@ def begin_order(plan: Plan, key: int, inputs: List[Input], terms: Terms) -> Draf
     resources = {**plan.stage(key)["resources"], "diskMiB": terms.disk_mib}
     draft = Draft(plan.task_id(key), plan.steps[key // STEP].name, resources, terms.is_indirect)
     draft.steps.append(f"_room_bytes={terms.room_bytes}")
-    draft.add("_accept_worker", plan.settings.get("workerEnvironment", ""), *terms.avoided_nodes)
+    draft.accept_worker(plan.settings, terms.avoided_nodes)
     draft.use_credentials(plan.settings)
     if plan.upload_url(key) or any(is_url(item.location) for item in inputs):
         draft.use_storage(plan.settings)

@@ -127,7 +127,7 @@ class Run:
         else:
             dispatcher.take_back_waiting()
             dispatcher.last_activity = time.time()
-        has_tasks = bool(dispatcher.attempts)
+        has_tasks = bool(self._engine.waiting or self._engine.running)
         if has_tasks or (phase == "running" and self._engine.is_open):
             self._is_audit_current = False
             dispatcher.collect(self.excuse_failures)
@@ -224,7 +224,7 @@ class Run:
         return {name: value for name, value in report.items() if value is not None}
 
     def explain_losses(self, worker_ends: List[Json]) -> None:
-        self._dispatcher.starts.explain(worker_ends, self._engine.names.find)
+        self._dispatcher.explain_losses(worker_ends)
 
     def act(self, action: str, task_id: Optional[str], meant_for: Optional[str] = None) -> Answer:
         """`ACTIONS` in clients/batch/types.ts. With `meant_for`, one of `TASK_STATES`, the task must be in it."""

@@ -17,15 +17,15 @@ class DiskRequest(NamedTuple):
     least_mib: int
 
 
-def request_disk(flow: Flow, key: int, worker_mib: int) -> DiskRequest:
-    """A merge's result is at most as large as its inputs. `worker_mib` is the disk of the largest worker, or 0."""
+def request_disk(flow: Flow, key: int) -> DiskRequest:
+    """A merge's result is at most as large as its inputs. The request grows by doubling, so that workers are reused."""
     stage = flow.plan.stage(key)
     declared: int = stage["resources"]["diskMiB"]
     least = sum(result.size for result in flow.record.results(flow.plan.sources(key))) // MIB + 1
     if stage["kind"] != "merge" and least <= declared:
         return DiskRequest(declared, least)
-    ample = 2 * least + 1
-    return DiskRequest(max(declared, least, min(ample, worker_mib or ample)), least)
+    ample = declared << (2 * least // declared).bit_length()
+    return DiskRequest(max(declared, least, min(ample, flow.plan.settings.get("workerDiskMiB", ample))), least)
 
 
 class Space:

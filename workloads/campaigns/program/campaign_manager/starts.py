@@ -1,16 +1,13 @@
 """The record of every start of a task on a worker, and of why it ended."""
 
 import time
-from typing import Callable, Dict, List, Optional, Set
+from typing import Dict, List, Optional, Set
 
 from .plan import STEP, Json
 from .record import Reader, Record
 from .report import Report
 
 LOST_WORKER = "its worker was lost"
-ASKED_TO_LEAVE = "its worker was asked to leave"
-# Mesos reports the end of a worker within this time of the end of its connection. A lost agent takes longest.
-EXPLAINED_WITHIN_SEC = 150
 HISTORY = 10
 MAX_REASONS = 5
 
@@ -46,7 +43,6 @@ class Starts:
         self.nodes: Dict[str, Set[str]] = {}
         # By the index of the step.
         self.peaks: Dict[int, Dict[str, int]] = {}
-        self._unexplained_until = 0.0
         for row in record.sql("SELECT * FROM starts WHERE kind = 'running'").fetchall():
             record.write_start({**dict(row), "kind": "stopped", "reason": "the campaign's manager stopped"})
         query = f"SELECT task / {STEP}, host, node, max(mem), max(disk) FROM starts GROUP BY 1, 2, 3"
@@ -79,8 +75,6 @@ class Starts:
         self._learn(start["task"] // STEP, start["host"], node, mem, disk)
         facts = {"kind": kind, "reason": reason, "sec": sec, "node": node, "mem": mem, "disk": disk}
         self._record.write_start({**start, **facts})
-        if kind in ("lost", "evicted"):
-            self._unexplained_until = time.time() + EXPLAINED_WITHIN_SEC
 
     def list_lost_in_a_row(self, key: int) -> List[str]:
         """The reasons, the latest first. Evictions are not the task's fault, so they are left out."""
@@ -93,26 +87,6 @@ class Starts:
                 break
             reasons.append(reason)
         return reasons
-
-    @property
-    def has_unexplained_losses(self) -> bool:
-        return time.time() < self._unexplained_until
-
-    def explain(self, worker_ends: List[Json], name_host: Callable[[str, str], str]) -> None:
-        """Gives each recent loss the reason of the worker that ended on its host at the nearest time."""
-        ends = [
-            (name_host(end["host"], end.get("address", "")), end["timeMs"] / 1000, end["reason"]) for end in worker_ends
-        ]
-        query = "SELECT * FROM starts WHERE kind IN ('lost', 'evicted') AND reason IN (?, ?) AND began + sec > ?"
-        rows = self._record.sql(query, LOST_WORKER, ASKED_TO_LEAVE, time.time() - EXPLAINED_WITHIN_SEC).fetchall()
-        self._unexplained_until = 0
-        for row in rows:
-            ended = row["began"] + row["sec"]
-            near = [(abs(at - ended), reason) for host, at, reason in ends if host == row["host"] and at > row["began"]]
-            if near:
-                self._record.write_start({**dict(row), "reason": f"its worker ended: {min(near)[1]}"})
-            else:
-                self._unexplained_until = max(self._unexplained_until, ended + EXPLAINED_WITHIN_SEC)
 
     def group_losses(self) -> List[Json]:
         query = (

@@ -1,4 +1,4 @@
-/** The script of a worker's task in a real shell, around programs that use too much memory or hang. */
+/** The script of a worker's task in a real shell, around programs that hang. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -6,12 +6,10 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TaskStatus } from "../../../../clients/scheduler";
-import { OUT_OF_MEMORY } from "../../../../programs/service/jobNotices";
 import { parseQueue } from "../../../../workloads/workQueue/program/records";
 import { describeWorkerTask } from "../../../../workloads/workQueue/program/task";
 import { WorkerTracker } from "../../../../workloads/workQueue/program/workerTracker";
 import { hostTest } from "../../../support/hostTest";
-import { canLimitMemory, MemoryGroup } from "../../../support/memoryGroup";
 import { until } from "../../../support/until";
 import { createConfig, SAME, toManager } from "../../../unit/workloads/workQueue/samples";
 
@@ -40,7 +38,7 @@ exec /bin/sleep 0.1
 `;
 
 /** @param body of a shell script that stands for the worker */
-function startTask(body: string, group?: MemoryGroup) {
+function startTask(body: string) {
     const dir = mkdtempSync(join(tmpdir(), "worker-"));
     folders.push(dir);
     const worker = join(dir, "worker");
@@ -53,8 +51,7 @@ function startTask(body: string, group?: MemoryGroup) {
         createConfig({ worker, idleSec: 1 }),
         toManager({ ...SAME, version: "" }),
     );
-    const args = ["-c", command?.value ?? ""];
-    const child = spawn("/bin/sh", group?.wrap(["/bin/sh", ...args]) ?? args, {
+    const child = spawn("/bin/sh", ["-c", command?.value ?? ""], {
         env: { ...process.env, MESOS_SANDBOX: dir, PATH: `${dir}:${process.env["PATH"] ?? ""}` },
         stdio: "ignore",
         detached: true,
@@ -63,42 +60,12 @@ function startTask(body: string, group?: MemoryGroup) {
     const read = (name: string): string => (existsSync(join(dir, name)) ? readFileSync(join(dir, name), "utf8") : "");
     return {
         child,
-        read,
         status: once(child, "exit").then(([code]) => code as number),
         hurry: () => writeFileSync(join(dir, "hurry"), ""),
         /** Seconds that each of the script's loops has counted, at least. */
         listTimes: () => readdirSync(dir).flatMap((name) => (name.startsWith("ticks.") ? 5 * read(name).length : [])),
     };
 }
-
-(canLimitMemory() ? hostTest("python3", "timeout") : test.skip)(
-    "the task that fills the worker's memory ends with a message, and the worker and its other task continue",
-    async () => {
-        // Mesos adds 32 MiB for its executor.
-        const group = new MemoryGroup(SIZE.memMiB + 32);
-        try {
-            // Slowly enough for a busy machine. `timeout` moves it to another process group, and cached files must not count.
-            const greedy = "import time\nkept = []\nwhile True: kept.append(b'x' * 2**20); time.sleep(0.01)";
-            const modest =
-                "import os, time\nkept = b'x' * 30 * 2**20\nwhile not os.path.exists('status'): time.sleep(0.1)";
-            const { read, status } = startTask(
-                `head -c 250M /dev/zero >large && sync large
-python3 -c "${modest}" 2>modest.log & modest=$!
-sh -c 'timeout 50 python3 -c "$0" >own.log 2>&1; echo partial >result' "${greedy}" >greedy.log 2>&1 &
-wait $!
-echo $? >status
-wait $modest`,
-                group,
-            );
-            expect(await status).toBe(0);
-            expect([read("status"), read("result"), read("modest.log"), group.killCount]).toEqual(["137\n", "", "", 0]);
-            for (const log of ["greedy.log", "own.log"])
-                expect(read(log).trim()).toMatch(new RegExp(`^${OUT_OF_MEMORY} .* 200 MiB$`));
-        } finally {
-            await group.remove();
-        }
-    },
-);
 
 hostTest("python3")("a worker that hangs is ended, and one whose manager is only silent is not", async () => {
     const connections: Socket[] = [];
