@@ -2199,7 +2199,7 @@ export type SiteDeclaration = {
                     formats: Array<"rpm" | "deb">;
                     /** First part of all package names. The packages are installed below `/opt/NAME`. */
                     name: string;
-                    /** File on the host with a secret OpenPGP key without a passphrase. This stack does not create it. Default: the delivery creates a key, `state/signing.key` in its `dir`. */
+                    /** File on the host with a secret OpenPGP key without a passphrase. This stack does not create it. Default: the key that follows from the generated secret `builds-signing-key`. */
                     signingKeyFile?: string | undefined;
                 } | undefined;
                 /** Also deliver the releases' candidates (`pulumi-mesos build` with options), but never as `latest`. @default false */

@@ -6,7 +6,7 @@ export interface SecretTraits {
     readonly name: RegExp;
     /** What happens when it is replaced, in one line. @default - everything that uses it gets the new one */
     readonly renewal?: string;
-    /** Replacing it moves or loses running tasks. @default false */
+    /** Replacing it moves or loses running tasks, or locks out clients, so `secrets.generation` leaves it. @default false */
     readonly isHeldByTasks?: true;
     /** Hosts keep it in a file with one entry in each line. @default false */
     readonly isOneLine?: true;

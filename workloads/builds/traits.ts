@@ -29,6 +29,14 @@ export const buildsTraits: WorkloadTraits = {
             isOneLine: true,
             renewal: "the store gets the new one without a restart, and confirms no decision for some seconds",
         },
+        {
+            name: /^builds-signing-key$/,
+            mayBeAbsent: true,
+            isHeldByTasks: true,
+            renewal:
+                "the deliveries sign their packages again; every client of their repositories must fetch the new key",
+            findFault: (value) => (value.length < 24 ? "has fewer than 24 characters" : undefined),
+        },
         { name: /^chain-(delivery|validation|production)-.+-key$/, mayBeAbsent: true, isOneLine: true },
         {
             name: /^builds-release-token$/,

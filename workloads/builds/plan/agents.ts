@@ -15,7 +15,7 @@ import hostProgram from "../program.json";
 import type { BuildsConfig } from "../schema";
 import { listChainParts, listProductions } from "./chains";
 import { planJobs } from "./definitions";
-import { listDeliveries } from "./delivery";
+import { listDeliveries, signingSecret, usesSigningSecret } from "./delivery";
 import { FRAMEWORK_NAME, launchesBuilds, launcherPaths, launchTokenSecret, principalOf, roleOf } from "./launcher";
 import {
     authoritiesFile,
@@ -50,6 +50,7 @@ export function buildSecrets(site: SiteConfig): SecretPlan[] {
         passwordSecret,
         releaseTokenSecret,
         zookeeperLogin.secret,
+        ...(listDeliveries(site).some(([, delivery]) => usesSigningSecret(delivery)) ? [signingSecret] : []),
         ...(launchesBuilds(site) ? [launchTokenSecret] : []),
     ];
     // Campaigns declare their own keys.

@@ -23,6 +23,10 @@ const etc = "/etc/mesos-delivery";
 
 const keyFileOf = (name: string): string => `${etc}/${name}.key`;
 
+export const signingSecret = "builds-signing-key";
+export const usesSigningSecret = ({ packages }: DeclaredDelivery): boolean =>
+    packages !== undefined && packages.signingKeyFile === undefined;
+
 export const listDeliveries = ({ workloads }: Pick<SiteConfig, "workloads">): [string, DeclaredDelivery][] =>
     Object.entries(workloads.builds?.deliveries ?? {});
 
@@ -53,6 +57,7 @@ function deliverySettings(name: string, config: DeclaredDelivery, builds: Builds
         dir: deliveryDir(name, config),
         statusPort,
         identity: { part: `delivery-${name}`, keyFile: keyFileOf(name) },
+        signingSecretFile: usesSigningSecret(config) ? `${etc}/${name}.signing-secret` : undefined,
         readers: config.readers ?? builds.readers,
         cvmfs,
         tarballs,
@@ -74,6 +79,7 @@ function planMember(name: string, config: DeclaredDelivery, text: DeliveryText, 
         settings,
         hasCvmfs: cvmfs !== undefined,
     });
+    const secretFile = (secret: string) => ({ ...managedFile(secretMark(secret)), owner: user });
     const software = planProgram(hostProgram);
     const files = { ...software.files, [settings]: jsonFile(text), [unitPath(unit)]: managedFile(unitText) };
     return makeHostSpec(host, {
@@ -84,7 +90,8 @@ function planMember(name: string, config: DeclaredDelivery, text: DeliveryText, 
         directories: { [etc]: managedDirectory(), [text.dir]: { ...managedDirectory(), owner: user } },
         files: {
             ...files,
-            [keyFileOf(name)]: { ...managedFile(secretMark(chainKeySecret(`delivery-${name}`))), owner: user },
+            [keyFileOf(name)]: secretFile(chainKeySecret(`delivery-${name}`)),
+            ...(text.signingSecretFile !== undefined && { [text.signingSecretFile]: secretFile(signingSecret) }),
         },
         units: { [`${unit}.service`]: enabledUnit(Object.keys(files)) },
         service: {

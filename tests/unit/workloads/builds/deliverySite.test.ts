@@ -43,6 +43,20 @@ test("two deliveries share a host, each with its own settings, tools and privile
     ]);
 });
 
+test("a delivery without a key of its own gets the site's secret for one, which a rotation of all secrets leaves", () => {
+    const findSecret = (site: Tree) => planOf(site).secrets.find(({ name }) => name === "builds-signing-key");
+    const site = { ...siteWith(), secrets: { generation: 2 } };
+    const files = planOf(site).workloads.deliveries?.members.map(
+        (one) => one.files["/etc/mesos-delivery/web.signing-secret"],
+    );
+    expect(files).toMatchObject([
+        undefined,
+        { mode: "0600", owner: "mesos-delivery", secrets: ["builds-signing-key"] },
+    ]);
+    expect(findSecret(site)).toEqual({ name: "builds-signing-key", length: 32 });
+    expect(findSecret(siteWith({ packages: { ...packages, signingKeyFile: "/etc/sw.key" } }))).toBeUndefined();
+});
+
 test("Prometheus scrapes deliveries and alerts on their problems", () => {
     const files = JSON.stringify(planOf(siteWith()).services.monitoring[0]?.files);
     expect(files).toContain("10.0.0.21:8733");

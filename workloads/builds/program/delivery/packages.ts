@@ -11,7 +11,7 @@ import type { Orders } from "./orders";
 import type { PackageFormat, PackageHeader } from "./packageFormat";
 import { type Package, platformOf, readReleaseFile, type Release, type ReleaseName, type Target } from "./release";
 import type { PackagesConfig } from "./settings";
-import { ensureKey, withSigner } from "./signing";
+import { readKey, withSigner } from "./signing";
 import type { Workspace } from "./workspace";
 
 /** The package that follows a build's latest run. Package managers take its highest version, so that grows even when `latest` goes back. */
@@ -219,18 +219,16 @@ export class PackageTarget implements Target {
     }
 
     private async updateIndex(platform: string, files: readonly string[]): Promise<void> {
-        const { name, signingKeyFile = this.workspace.pathTo("state", "signing.key") } = this.config;
-        if (this.config.signingKeyFile === undefined) await ensureKey(signingKeyFile, `Releases of ${name}`);
         const [stamp, index] = [
             this.statePath(`${platform}.indexed`),
             this.servedPath(platform, this.packer.indexFile),
         ];
-        const key = sha256Of(readFileSync(signingKeyFile));
+        const key = await readKey(this.workspace.config);
         const digest = (): string =>
-            sha256Of([...files, key, existsSync(index) && sha256Of(readFileSync(index))].join("\n"));
+            sha256Of([...files, sha256Of(key), existsSync(index) && sha256Of(readFileSync(index))].join("\n"));
         if (existsSync(stamp) && readFileSync(stamp, "utf8") === digest()) return;
         await removeTree(stamp);
-        await withSigner(signingKeyFile, async (signer) => {
+        await withSigner(key, async (signer) => {
             await this.packer.index(this.servedPath(platform), files, signer);
             putText(this.workspace.pathTo("files", "key.asc"), await signer.runGpg("--export"));
         });

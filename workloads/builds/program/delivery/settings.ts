@@ -37,7 +37,7 @@ const packagesSchema = z
             .regex(/^\/.*[^/]$/, { error: "must be the absolute path of a file" })
             .optional()
             .describe(
-                "File on the host with a secret OpenPGP key without a passphrase. This stack does not create it. Default: the delivery creates a key, `state/signing.key` in its `dir`.",
+                "File on the host with a secret OpenPGP key without a passphrase. This stack does not create it. Default: the key that follows from the generated secret `builds-signing-key`.",
             ),
     })
     .describe("Serves releases as packages for dnf and apt.");
@@ -74,6 +74,8 @@ export const deliverySchema = z
         statusPort: z.int().min(1).max(65_535).default(DEFAULT_PORT),
         /** Set for a delivery of the site: the store's name for it, and the file with their common key. */
         identity: z.strictObject({ part: z.string(), keyFile: z.string() }).optional(),
+        /** Has the secret from which its signing key follows. @default - it creates one in its folder */
+        signingSecretFile: z.string().optional(),
         /** The networks that may read private releases. With them, all are private. */
         readers: networksSchema.optional(),
         ...deliveryFields,

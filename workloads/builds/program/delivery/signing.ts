@@ -1,10 +1,13 @@
-/** Signs with an OpenPGP key file, through a key ring that exists only meanwhile. */
-import { existsSync, mkdtempSync } from "node:fs";
+/** Signs with an OpenPGP key, through a key ring that exists only meanwhile. */
+import { randomBytes } from "node:crypto";
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { writeText } from "../../../../programs/service/files";
 import { messageOf } from "../../../../programs/service/process";
 import { removeTree, withParent } from "./files";
+import type { DeliveryConfig } from "./settings";
+import { deriveKey } from "./signingKey";
 import { runTool } from "./workspace";
 
 export interface Signer {
@@ -17,36 +20,38 @@ export interface Signer {
 
 const GPG_OPTIONS = ["--batch", "--armor", "--pinentry-mode=error", "--digest-algo=SHA256"];
 
-async function withKeyRing(use: (ring: Omit<Signer, "fingerprint">) => Promise<void>): Promise<void> {
+/** By their secrets. */
+const derivedKeys = new Map<string, Promise<Buffer>>();
+
+/** The user's key, or else that of the site's secret. A delivery outside a site creates a secret. */
+export async function readKey({ packages, dir, signingSecretFile }: DeliveryConfig): Promise<Buffer> {
+    if (packages?.signingKeyFile !== undefined) return readFileSync(packages.signingKeyFile);
+    const file = signingSecretFile ?? join(dir, "state", "signing-secret");
+    if (signingSecretFile === undefined && !existsSync(file))
+        writeText(withParent(file), randomBytes(24).toString("hex"), 0o600);
+    const secret = readFileSync(file, "utf8").trim();
+    const key = derivedKeys.get(secret) ?? deriveKey(secret);
+    derivedKeys.set(secret, key);
+    return key;
+}
+
+export async function withSigner(key: Buffer, use: (signer: Signer) => Promise<void>): Promise<void> {
     // Mode 0700. Not in the delivery's folder, whose path may be too long for the agent's socket.
     const home = mkdtempSync(join(tmpdir(), "signing-"));
     const env = { ...process.env, GNUPGHOME: home };
+    const runGpg = (...args: string[]): Promise<string> => runTool("gpg", [...GPG_OPTIONS, ...args], { env });
     try {
-        await use({ env, runGpg: (...args) => runTool("gpg", [...GPG_OPTIONS, ...args], { env }) });
+        writeFileSync(join(home, "key"), key);
+        await runGpg("--import", join(home, "key"))
+            .then(() => runGpg("--clearsign"))
+            .catch((error: unknown) => {
+                const problem = "signingKeyFile must contain a valid secret OpenPGP key without a passphrase";
+                throw new Error(`${problem}: ${messageOf(error)}`, { cause: error });
+            });
+        const [, fingerprint = ""] = /^fpr:+(\w+):/m.exec(await runGpg("--with-colons", "--list-secret-keys")) ?? [];
+        await use({ fingerprint, env, runGpg });
     } finally {
         // The agent ends when its folder is gone.
         await removeTree(home);
     }
 }
-
-/** Creates the key unless the file exists. It is an RSA key, because the rpm of EL 8 cannot check Ed25519. */
-export async function ensureKey(keyFile: string, owner: string): Promise<void> {
-    if (existsSync(keyFile)) return;
-    await withKeyRing(async ({ runGpg }) => {
-        await runGpg("--pinentry-mode=loopback", "--passphrase=", "--quick-gen-key", owner, "rsa3072", "sign", "never");
-        writeText(withParent(keyFile), await runGpg("--export-secret-keys"), 0o600);
-    });
-}
-
-export const withSigner = (keyFile: string, use: (signer: Signer) => Promise<void>): Promise<void> =>
-    withKeyRing(async ({ env, runGpg }) => {
-        try {
-            await runGpg("--import", keyFile);
-            await runGpg("--clearsign");
-        } catch (error) {
-            const problem = `${keyFile} must contain a valid secret OpenPGP key without a passphrase`;
-            throw new Error(`${problem}: ${messageOf(error)}`, { cause: error });
-        }
-        const [, fingerprint = ""] = /^fpr:+(\w+):/m.exec(await runGpg("--with-colons", "--list-secret-keys")) ?? [];
-        await use({ fingerprint, env, runGpg });
-    });

@@ -31,7 +31,7 @@ export async function runTool(program: string, args: readonly string[], options?
 
 export class Workspace {
     public constructor(
-        private readonly config: Pick<DeliveryConfig, "dir" | "freeMiB">,
+        public readonly config: DeliveryConfig,
         private readonly store: StoreReader,
         private readonly signal: AbortSignal,
     ) {}

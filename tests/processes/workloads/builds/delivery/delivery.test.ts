@@ -177,7 +177,7 @@ describe("packages", () => {
             const packages = { ...byDefault, signingKeyFile: join(dir, "key") };
             publishRelease(store, CANDIDATE, "2");
             expect(await deliver({ packages: byDefault, candidates: true })).toBe("");
-            expect(statSync(join(out, "state/signing.key")).mode & 0o77).toBe(0);
+            expect(statSync(join(out, "state/signing-secret")).mode & 0o77).toBe(0);
             await manage(`install sw-daily.el9 sw-${CANDIDATE}`);
             expect(listNames(`${installed}/Packages/App`)).toEqual(["1-local1", "2-local1"]);
             expect(readlinkSync(`${installed}/Releases/daily.el9/latest`)).toBe(runName(1));
@@ -215,6 +215,20 @@ describe("packages", () => {
         await managers.rpm("install sw-daily.el9");
         expect(listNames(`${installed}/Packages/App`)).toEqual(["1-local1"]);
     });
+
+    testIf(has("dpkg-deb", "gpgv"))(
+        "a site's secret gives the same key on every host, and in every version",
+        async () => {
+            putText(join(dir, "secret"), "the secret of a site\n");
+            const signingSecretFile = join(dir, "secret");
+            expect(await deliver({ packages: { name: "sw", formats: ["deb"] }, signingSecretFile })).toBe("");
+            const verified = await shell(
+                "gpg --dearmor <key.asc >../ring.gpg; gpgv --status-fd=1 --keyring=../ring.gpg deb/*/InRelease",
+                join(out, "files"),
+            );
+            expect(/VALIDSIG (\w+)/.exec(verified)?.[1]).toBe("7DA3E72212F06859F076DC1292F230FB058F641B");
+        },
+    );
 
     testIf(has("dpkg-deb", "gpg-agent"))("with an unusable key, nothing is offered unsigned", async () => {
         await makeKey("locked");

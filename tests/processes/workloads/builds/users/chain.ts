@@ -11,7 +11,6 @@ import { startHttpServer } from "../../../../../programs/service/httpServer";
 import { Delivery } from "../../../../../workloads/builds/program/delivery/delivery";
 import { deliveryRoutes } from "../../../../../workloads/builds/program/delivery/serve";
 import { deliverySchema } from "../../../../../workloads/builds/program/delivery/settings";
-import { ensureKey } from "../../../../../workloads/builds/program/delivery/signing";
 import { startPageServer } from "../../../../../workloads/builds/program/serve";
 import { storeSchema, type StoreText } from "../../../../../workloads/builds/program/settings";
 import { Store, type StoreStatus } from "../../../../../workloads/builds/program/store";
@@ -40,9 +39,6 @@ const IDLE_LAUNCHER = {
 
 /** What a site gets that has a validation `physics`, and does not set `waitFor`. */
 const PLANNED = planOf(releaseSite({ "workloads builds releases daily waitFor": undefined })).workloads.releaseChains;
-
-/** Creating one takes seconds, so all chains of a suite use the same. */
-let signingKey: string | undefined;
 
 const digest = (algorithm: string, data: string | Buffer): string => createHash(algorithm).update(data).digest("hex");
 
@@ -88,9 +84,7 @@ export class Chain {
         ) as Chain["ports"];
         const chain = new Chain(fs.realpathSync(dir), ports, settings);
         for (const id of Object.values(IDS)) write(chain.path("keys", id), `key of ${id}`);
-        if (signingKey === undefined) await ensureKey(chain.path("signing.key"), "test");
-        signingKey ??= fs.readFileSync(chain.path("signing.key"), "utf8");
-        write(chain.path("signing.key"), signingKey);
+        write(chain.path("signing-secret"), "secret of the site");
         write(chain.path("logins"), "builder:secret\n");
         write(chain.path("token"), "token");
         write(chain.path("raw"), "");
@@ -148,7 +142,7 @@ export class Chain {
             grid: { cvmfs: { repository: REPOSITORY, configDir: this.dir, prune: true } },
             web: {
                 tarballs: true,
-                packages: { name: "sw", formats: ["deb"], signingKeyFile: this.path("signing.key") },
+                packages: { name: "sw", formats: ["deb"] },
             },
         };
         const config = deliverySchema.parse({
@@ -157,6 +151,7 @@ export class Chain {
                 builds: [BUILD],
                 dir: this.path(part, "dir"),
                 identity: this.identify(part),
+                signingSecretFile: this.path("signing-secret"),
             },
             ...{ keep: this.settings.keep, freeMiB: 0, ...targets[part] },
         });
