@@ -118,7 +118,9 @@ function prepare(course: Course): [RescueContext, RestoreOptions] {
         { urn: urnOf("marathon-m1"), inputs: {} },
         ...["agent-a1", "agent-silent"].map((name) => ({
             urn: urnOf(name),
+            type: "mesos:index:HostConfig",
             inputs: {
+                ...specOf("mesosAgent", name.replace("agent-", "")),
                 isStranded: hasExtras,
                 files: { "/etc/mesos/agent-tls-certificate.pem": { content: course.agentCertificate } },
             },
