@@ -51,6 +51,8 @@ export interface RunContext {
     readonly interrupted?: readonly string[];
     /** Gets a line with the addresses of each Metronome whose leader must restart after the run. */
     readonly restartFile?: string;
+    /** For a preview: the export of the state that the command has just made. */
+    readonly stateFile?: string;
     readonly bulk?: BulkRun;
     /** `NAME VERSION` of the plugins in whose place our own version runs. */
     readonly substitutes?: readonly string[];

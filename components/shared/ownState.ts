@@ -1,7 +1,10 @@
 /** The stack's own state. The engine tells neither program nor plugin what a run will remove, so the program reads what exists. */
 import { spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { parseExport, type RecordedResource } from "../../clients/pulumiState";
+import { projectOf, stackOf } from "../../clients/pulumiUrn";
+import { readRunContext } from "../../common/runContext";
 
 const EXPORT_TIMEOUT_MS = 300_000;
 
@@ -39,7 +42,15 @@ export function exportOwnState(...flags: readonly string[]): OwnState {
     return status === 0 ? parseExport(stdout) : new Error(`pulumi stack export: ${error?.message ?? stderr.trim()}`);
 }
 
+/** @returns undefined if the command has passed none. A program that starts other stacks passes its variables on to them. */
+function readPassedState(): OwnState | undefined {
+    const { stateFile } = readRunContext();
+    const resources = stateFile === undefined ? [] : parseExport(readFileSync(stateFile, "utf8"));
+    const { urn = "" } = resources[0] ?? {};
+    return stackOf(urn) === pulumi.getStack() && projectOf(urn) === pulumi.getProject() ? resources : undefined;
+}
+
 /** The resources before this run, without their secrets; or why they cannot be read. */
 export const readOwnResources = oncePerRun((): OwnState =>
-    hasEngine() ? exportOwnState() : new Error("the program runs without an engine"),
+    hasEngine() ? (readPassedState() ?? exportOwnState()) : new Error("the program runs without an engine"),
 );

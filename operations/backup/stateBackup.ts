@@ -50,7 +50,7 @@ async function listSavedSites(location: StackLocation): Promise<RescueSite[]> {
     // Large stack files take a while to load.
     const mayBeInFile = existsSync(file) && readFileSync(file, "utf8").includes("backup");
     return (await listSites(location, mayBeInFile))
-        .filter((site) => "backup" in asObject(loadSite(site).config))
+        .filter((site) => Boolean(asObject(loadSite(site).config)["backup"]))
         .map((site) => addMembers(requirePlan(site)));
 }
 

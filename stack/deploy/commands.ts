@@ -18,6 +18,7 @@ import { startPrepared } from "../engine/start";
 import type { StackLocation } from "../location";
 import { askForPassphrase, isInTerminal } from "../passphrase";
 import type { EngineEvent } from "../preview/events";
+import { inPreviewFolder } from "../preview/previewFolder";
 import { PulumiStack } from "../pulumiStack";
 import { checkCheckout, deploy, DeploymentRefused, type DeployRequest } from "./deploy";
 import { type UpRequest, parseScope, parseUp } from "./deployment";
@@ -117,14 +118,20 @@ async function runOnStack(
     // Of a part of the stack, the plugin checks each step.
     if (command === "destroy" && !scope.isTargeted) await checkDestroy(stack, location);
     if (PREVIEW_COMMANDS.includes(command)) {
-        const [context] = await Promise.all([preparePreview(stack), checkCheckout(location, stack, "warn")]);
+        const [{ before, context }] = await Promise.all([
+            preparePreview(stack),
+            checkCheckout(location, stack, "warn"),
+        ]);
         const display = wantsOwnDisplay(parseUp(args, given)) ? await options.createDisplay?.(location) : undefined;
-        if (display === undefined) return run(args, { env: runContextEnv(context) });
-        const events: EngineEvent[] = [];
-        const view = display.openView("preview");
-        const result = await runInView({ run, args, env: runContextEnv(context) }, view, (event) => events.push(event));
-        if (hasPlan(result, events)) await display.showReport(events);
-        return result;
+        return inPreviewFolder(before, async (passed) => {
+            const variables = runContextEnv({ ...context, ...passed });
+            if (display === undefined) return run(args, { env: variables });
+            const events: EngineEvent[] = [];
+            const view = display.openView("preview");
+            const result = await runInView({ run, args, env: variables }, view, (event) => events.push(event));
+            if (hasPlan(result, events)) await display.showReport(events);
+            return result;
+        });
     }
     if (hasFlag(given, "--preview-only")) return run(args);
     const request = { ...options, location, stack, verb: command };

@@ -66,15 +66,15 @@ const tryExport = (stack: StackCommands): Promise<StackState | undefined> =>
         () => undefined,
     );
 
-/** A preview records nothing, so it only names what `up` would read first. @returns its context */
-export async function preparePreview(stack: StackCommands): Promise<RunContext> {
+/** A preview records nothing, so it only names what `up` would read first. */
+export async function preparePreview(stack: StackCommands): Promise<Pick<Recovery, "before" | "context">> {
     const state = await tryExport(stack);
     const begun = [...listBegunChanges(state), ...listLeftovers(state)];
     if (begun.length > 0)
         warn(
             `a run has begun to change ${listNames(begun)}; if it was interrupted, up also makes these as declared, or removes them`,
         );
-    return contextOf(state);
+    return { before: state, context: contextOf(state) };
 }
 
 /** `code` is 0 unless the state is locked. The run must not start then. */

@@ -1,6 +1,5 @@
 /** The preview of an `up` as a run of its own, and whether it leaves anything for the update to do. */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { RecordedResource } from "../../clients/pulumiState";
@@ -10,6 +9,7 @@ import { importsOtherCode, readProgramTexts } from "../engine/programText";
 import type { ForegroundResult, StackRun } from "../engine/run";
 import type { StackState } from "../engine/stackCommands";
 import type { EngineEvent } from "../preview/events";
+import { inPreviewFolder } from "../preview/previewFolder";
 import { readPreview } from "../preview/steps";
 import { runsPackageProgram } from "../program/packageProgram";
 import type { Changes } from "./bulk";
@@ -105,14 +105,14 @@ async function readChanges(
     return { steps, isRefreshed, isIdle };
 }
 
-async function runPreview(request: PreviewRequest, planFile: string | undefined): Promise<ShownPreview> {
+async function runPreview(request: PreviewRequest, planFile?: string, passed?: RunContext): Promise<ShownPreview> {
     const { state, display } = request;
     // The engine advises to use the plan, which is gone by then.
     const run: StackRun["run"] = (all, options) => request.run(all, { ...options, hiddenText: planFile });
     const given = request.args.slice(1).filter((arg) => !APPROVALS.includes(arg));
     const args = ["preview", ...(planFile === undefined ? [] : [`--save-plan=${planFile}`]), ...given];
     const env = {
-        ...runContextEnv(request.context),
+        ...runContextEnv({ ...request.context, ...passed }),
         ...previewEnv(args, process.env, state?.text.length),
         PULUMI_DEBUG_COMMANDS: "true",
     };
@@ -124,7 +124,7 @@ async function runPreview(request: PreviewRequest, planFile: string | undefined)
         const file = openEventFile();
         const result = await run(args.toSpliced(1, 0, EVENT_FILE_OPTION), { file, env });
         const showDetails = async () =>
-            (await runPreview({ ...request, args: [...request.args, "--diff"] }, undefined)).code === 0;
+            (await runPreview({ ...request, args: [...request.args, "--diff"] })).code === 0;
         return { ...result, ...(await conclude(readEvents(file, "resourcePreEvent", "diagnosticEvent"))), showDetails };
     }
     const events: EngineEvent[] = [];
@@ -137,13 +137,10 @@ async function runPreview(request: PreviewRequest, planFile: string | undefined)
     return { ...result, ...(await conclude(events)), showDetails };
 }
 
-export async function showPreview(request: PreviewRequest): Promise<ShownPreview> {
-    if (!request.mayBeCurrent) return runPreview(request, undefined);
-    // Secrets in the plan are encrypted, but the site's configuration is not.
-    const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-plan-"));
-    try {
-        return await runPreview(request, join(folder, "plan.json"));
-    } finally {
-        rmSync(folder, { recursive: true, force: true });
-    }
+export function showPreview(request: PreviewRequest): Promise<ShownPreview> {
+    const { state, mayBeCurrent } = request;
+    // The recovery from a killed run has changed the state since it was read.
+    return inPreviewFolder((state?.pending ?? []).length > 0 ? undefined : state, (passed, folder) =>
+        runPreview(request, mayBeCurrent ? join(folder, "plan.json") : undefined, passed),
+    );
 }

@@ -75,7 +75,7 @@ async function runOnce(options: PreviewOptions, selection: Selection): Promise<P
  * @throws {Error} when the preview did not start: there is no such stack, it is locked, or the passphrase is wrong
  */
 export async function runPreview(given: PreviewOptions): Promise<Preview> {
-    const context = given.context ?? (await preparePreview(new PulumiStack(given.folder, given.stack)));
+    const context = given.context ?? (await preparePreview(new PulumiStack(given.folder, given.stack))).context;
     const options = { ...given, context };
     const first = await runOnce(options, { isRefreshed: options.look !== "no" });
     const { failed, steps, refreshed, errors } = first;

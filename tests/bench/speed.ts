@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { parseDocument } from "yaml";
 import { writeLockSsh } from "../fakes/lockHosts";
 import { FakeMarathon } from "../fakes/marathon";
+import { Laptop } from "./fleet/network";
 import {
     bundle,
     type Commit,
@@ -96,13 +97,18 @@ async function measureUp(release: Commit): Promise<Omit<PartResult, "notes">> {
     }
 }
 
-async function deployModel(commit: Commit) {
+async function deployModel(commit: Commit, laptop: Laptop) {
     const prod = readFileSync(join(commit.projectDir, "Pulumi.prod.yaml"), "utf8");
     const site = await commit.project("model", { prod }, { isOffline: true });
     await site.pretendUp("prod");
-    // This run also fills the plugin's code cache.
-    const { output } = await previewUnchanged(site, "prod");
-    return { resources: Number(/(\d+) unchanged/.exec(output)?.[1]), preview: () => previewUnchanged(site, "prod") };
+    async function preview(): Promise<Measured> {
+        const command = [process.execPath, join(commit.projectDir, "bin", "pulumi-mesos.js"), "preview", "-s", "prod"];
+        const run = await laptop.run(command, { cwd: site.dir, env: site.env });
+        assert.doesNotMatch(run.output, / to (create|update|replace|delete)/);
+        return run;
+    }
+    // This run also fills the code caches.
+    return { resources: Number(/(\d+) unchanged/.exec((await preview()).output)?.[1]), preview };
 }
 
 /** With Pulumi's own loader and SDK. The stack is a resource too. */
@@ -118,8 +124,8 @@ for (let i = 1; i < ${count}; i++) new ComponentResource("bench:index:Empty", "r
     return () => previewUnchanged(site, "plain");
 }
 
-async function measurePreview(release: Commit): Promise<Omit<PartResult, "notes">> {
-    const [model, old] = [await deployModel(NOW), await deployModel(release)];
+async function measurePreview(release: Commit, laptop: Laptop): Promise<Omit<PartResult, "notes">> {
+    const [model, old] = [await deployModel(NOW, laptop), await deployModel(release, laptop)];
     const sides = { now: model.preview, before: old.preview, plain: await deployEmptyResources(model.resources) };
     const { now, before, plain } = await takeTurns(ROUNDS, sides);
     return {
@@ -185,7 +191,11 @@ async function measureCheck(release: Commit): Promise<Omit<PartResult, "notes">>
     };
 }
 
-const FIGURES = { up: measureUp, preview: measurePreview, check: measureCheck };
+const FIGURES = {
+    up: measureUp,
+    preview: (release: Commit) => Laptop.use((laptop) => measurePreview(release, laptop)),
+    check: measureCheck,
+};
 
 export async function measurePart(): Promise<PartResult> {
     const release = await openRelease();

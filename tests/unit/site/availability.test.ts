@@ -37,7 +37,13 @@ test.each<[JsonObject, string[]]>([
     [{ onFailure: "rollBack" }, ["marathon.crashLoopSec"]],
 ])("for apps that are deployed with %j, up says that it changes %j", (inputs, paths) => {
     const type = "mesos:index:MarathonApp";
-    const { plan } = deploy({}, [{ urn: `pulumi-mesos:marathon:MarathonWork$${type}::web`, type, inputs: { definition: { id: "/web" }, ...inputs } }]);
+    const { plan } = deploy({}, [
+        {
+            urn: `pulumi-mesos:marathon:MarathonWork$${type}::web`,
+            type,
+            inputs: { definition: { id: "/web" }, ...inputs },
+        },
+    ]);
     expect(plan.warnings.filter(({ code }) => code === "DEFAULT_APPLIED").map(({ path }) => path)).toEqual(paths);
 });
 

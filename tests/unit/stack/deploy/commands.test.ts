@@ -85,7 +85,10 @@ test("a preview compares the checkout and knows of begun creations, but takes no
     await guard("preview");
     expect([engine.listNames(), lastRequest()]).toEqual([["preview"], undefined]);
     expect(checkCheckout).toHaveBeenCalledWith(location, expect.objectContaining({ name: "org/s" }), "warn");
-    expect(contextIn(engine.find("preview")?.env)).toEqual({ interrupted: [db.urn] });
+    expect(contextIn(engine.find("preview")?.env)).toEqual({
+        interrupted: [db.urn],
+        stateFile: expect.stringContaining("state.json") as string,
+    });
     expect(checkDestroy).not.toHaveBeenCalled();
 });
 

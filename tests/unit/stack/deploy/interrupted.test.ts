@@ -63,7 +63,7 @@ describe("begun updates and deletions", () => {
 
     test("are only named by a preview, with the creations that nothing stands for", async () => {
         const engine = scriptEngine([web], [...begin("updating", web), ...begin("creating", db)]);
-        expect(await preparePreview(engine.stack)).toEqual({ interrupted: [db.urn] });
+        expect((await preparePreview(engine.stack)).context).toEqual({ interrupted: [db.urn] });
         expect(written.errors).toMatch(/^warning: a run has begun to change db, web;/);
         expect(engine.listNames()).toEqual([]);
     });
@@ -76,7 +76,7 @@ test("a state that is empty differs from one that cannot be read, and neither st
     engine.errors.set("export", "denied");
     expect(await recover(engine.stack)).toEqual({ ...ready, before: undefined });
     engine.errors.set("export", "denied");
-    expect(await preparePreview(engine.stack)).toEqual({ interrupted: [] });
+    expect((await preparePreview(engine.stack)).context).toEqual({ interrupted: [] });
     expect([engine.listNames(), written.errors]).toEqual([[], ""]);
 });
 

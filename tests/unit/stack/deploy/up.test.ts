@@ -278,7 +278,10 @@ describe("a large site", () => {
         expect(listNames()).toEqual(["preview", "import", "up"]);
         expect(lineOf("preview")).toBe(`preview ${EVENT_LOG} --suppress-outputs`);
         expect(find("preview")?.env).toMatchObject({ PULUMI_DEBUG_COMMANDS: "true", PULUMI_SKIP_CHECKPOINTS: "true" });
-        expect(contextIn(find("preview")?.env)).toEqual({ interrupted: [] });
+        expect(contextIn(find("preview")?.env)).toEqual({
+            interrupted: [],
+            stateFile: expect.stringContaining("state.json") as string,
+        });
         const { bulk } = contextIn(find("up")?.env);
         expect(bulk).toMatchObject({ tiers: ["pool"], isRefreshed: false });
         expect(find("import")).toMatchObject({ timeoutSec: DEPLOYMENT_SEC, showErrors: true });
@@ -317,6 +320,7 @@ describe("a large site", () => {
         recovered.during["preview"] = () => (recovered.state.pending_operations = undefined);
         await recovered.up("up --yes");
         expect(recovered.listNames()).toEqual(["refresh", "preview", "import", "up"]);
+        expect(contextIn(recovered.find("preview")?.env).stateFile).toBeUndefined();
         const killed = openLarge();
         killed.during["preview"] = () => (killed.state.pending_operations = begin("updating", web));
         await killed.up("up --yes");
