@@ -1,11 +1,17 @@
 /** Everyday commands, on the lab of this commit and on that of the last release. */
-import { compareLabs, Lab, tabulate } from "./dailyLab";
-import { judgeAgainstRelease, openRelease, type PartResult, projectDir, RELEASE } from "./lib.mjs";
+import { CHANGED_APP, compareLabs, type Comparison, IDLE_UP, Lab, tabulate } from "./dailyLab";
+import { judge, judgeAgainstRelease, openRelease, type PartResult, projectDir, RELEASE } from "./lib.mjs";
+
+function judgeCommand({ title, now, before }: Comparison): PartResult["goals"][number] {
+    if (title === IDLE_UP) return judge(`${title}: CPU time against ${RELEASE}`, now.cpu, before.cpu, 0.6);
+    if (title === CHANGED_APP) return judge(`${title}: wall time against ${RELEASE}`, now.wall, before.wall, 0.6);
+    return judgeAgainstRelease(title, now, before, "wall");
+}
 
 export async function measurePart(): Promise<PartResult> {
     const results = await compareLabs(new Lab(projectDir, 1), new Lab((await openRelease()).projectDir, 2));
     return {
-        goals: results.map(({ title, now, before }) => judgeAgainstRelease(title, now, before, "wall")),
+        goals: results.map(judgeCommand),
         tables: tabulate(results, RELEASE),
         notes: ["Each commit has its own lab, with its own example. The greeting includes the preview of `up --yes`."],
     };

@@ -8,6 +8,8 @@ import { type BestRun, measure, type Measured, note, type PartResult, scratch, t
 
 const ROUNDS = 3;
 const QUERIES = ["status", "tasks", "logs web", "why web", "preview --refresh"];
+export const CHANGED_APP = "a new greeting";
+export const IDLE_UP = "`up` with nothing to do";
 
 /** As `pulumi-mesos lab` makes it, with hosts and a state of its own. */
 export class Lab {
@@ -83,7 +85,8 @@ export async function compareLabs(
     prepare: () => Promise<void> = () => Promise.resolve(),
 ): Promise<Comparison[]> {
     const works = new Map(QUERIES.map((line) => [`\`${line}\``, (lab: Lab) => lab.run(`${line} -s lab`)]));
-    works.set("a new greeting", (lab) => lab.changeGreeting());
+    works.set(CHANGED_APP, (lab) => lab.changeGreeting());
+    works.set(IDLE_UP, (lab) => lab.run("up -s lab --yes"));
     try {
         for (const lab of [now, before]) await lab.start();
         await prepare();
