@@ -1,6 +1,6 @@
 /**
- * The typed reader of Pulumi's resources, whether they come from a state, a preview or a policy. Each kind is parsed here, once, and the
- * shapes of older releases are converted. A value that is encrypted, or that a preview does not know yet, is undefined.
+ * The typed reader of Pulumi's resources, whether they come from a state, a preview or a policy. Each is parsed once, and the states of all
+ * releases fit these shapes; `record.ts` converts their records. A value that is encrypted, or that a preview does not know yet, is undefined.
  */
 import * as z from "zod";
 import { stepVariables } from "../../clients/setup/step";
@@ -41,12 +41,16 @@ export interface Reader<Parsed> {
     list<R extends AnyResource>(resources: readonly R[]): (Parsed & { readonly resource: R })[];
 }
 
-/** The result has the inputs at its top, beside `outputs` and the `resource` itself. */
+type Fields<Inputs extends z.ZodRawShape, Outputs extends z.ZodRawShape> = z.output<z.ZodObject<Inputs>> & {
+    readonly outputs: z.output<z.ZodObject<Outputs>>;
+};
+
+/** The result has the inputs at its top, beside `outputs` and the `resource` itself. The required inputs are its identity. */
 function createReader<Inputs extends z.ZodRawShape, Outputs extends z.ZodRawShape>(
     types: RegExp,
     inputs: Inputs,
     outputs: Outputs,
-): Reader<z.output<z.ZodObject<Inputs>> & { readonly outputs: z.output<z.ZodObject<Outputs>> }> {
+): Reader<Fields<Inputs, Outputs>> {
     const schemas = { inputs: z.object(inputs), outputs: z.object(outputs) };
     const identity = Object.keys(inputs).filter((key) => !(inputs[key] instanceof z.ZodOptional));
     // A run asks for the same resources dozens of times.
@@ -68,13 +72,13 @@ function createReader<Inputs extends z.ZodRawShape, Outputs extends z.ZodRawShap
         return { ...parsePart(resource, "inputs"), outputs: parsePart(resource, "outputs"), resource };
     }
 
-    function read(resource: AnyResource | undefined): never {
-        if (resource === undefined || !types.test(resource.type)) return undefined as never;
+    function read<R extends AnyResource>(resource: R | undefined) {
+        if (resource === undefined || !types.test(resource.type)) return undefined;
         if (!parsed.has(resource)) parsed.set(resource, parse(resource));
-        return parsed.get(resource) as never;
+        return parsed.get(resource) as (Fields<Inputs, Outputs> & { readonly resource: R }) | undefined;
     }
 
-    return { read, list: (resources) => resources.map(read).filter(Boolean) };
+    return { read, list: (resources) => resources.map(read).filter((one) => one !== undefined) };
 }
 
 type ParsedBy<T> = T extends Reader<infer Parsed> ? Parsed & { readonly resource: RecordedResource } : never;
