@@ -61,6 +61,10 @@ const verb = {
     ],
 };
 
+const ENGINE_VERBS = "toolchain/start/engineVerbs.ts";
+/** The entry points of the modules that share a bundle. */
+const sharedEntries = { "cli/lock/command.ts": ENGINE_VERBS, "cli/passThrough.ts": ENGINE_VERBS };
+
 /**
  * Turns each `import()` of the command tree into a `require` of that module's own bundle, with V8's code cache. In one file, Node.js
  * would parse the code of all verbs at every start.
@@ -72,7 +76,8 @@ const lazyVerbs = {
         onResolve({ filter: /^\./ }, ({ kind, path, resolveDir }) => {
             if (kind !== "dynamic-import") return undefined;
             const source = relative(root, join(resolveDir, `${path}.ts`));
-            const bundle = Object.keys(bundles).find((file) => bundles[file].entry === source);
+            const entry = sharedEntries[source] ?? source;
+            const bundle = Object.keys(bundles).find((file) => bundles[file].entry === entry);
             if (bundle === undefined) return { errors: [{ text: `${source} needs a bundle of its own in build.mjs` }] };
             return { path: `./${relative("bin", bundle)}`, namespace: "verb" };
         });
@@ -105,13 +110,12 @@ export const bundles = {
     "bin/verbs/ci.js": { entry: "cli/ci/command.ts", ...verb },
     "bin/verbs/demo.js": { entry: "cli/demo/command.ts", ...verb },
     "bin/verbs/discard.js": { entry: "cli/rescue/discard.ts", ...verb },
-    "bin/verbs/engine.js": { entry: "cli/passThrough.ts", ...verb },
+    "bin/verbs/engine.js": { entry: ENGINE_VERBS, ...verb },
     "bin/verbs/exec.js": { entry: "cli/exec/command.ts", ...verb },
     "bin/verbs/export.js": { entry: "cli/export/command.ts", ...verb },
     "bin/verbs/headStart.js": { entry: "stack/headStart.ts", ...verb },
     "bin/verbs/importModule.js": { entry: "common/importModule.ts", ...lean },
     "bin/verbs/init.js": { entry: "cli/init/command.ts", ...verb },
-    "bin/verbs/lock.js": { entry: "cli/lock/command.ts", ...verb },
     "bin/verbs/logs.js": { entry: "cli/logs/command.ts", ...verb },
     "bin/verbs/pin.js": { entry: "cli/pin/command.ts", ...verb },
     "bin/verbs/pulumiProject.js": { entry: "clients/pulumiProject.ts", ...verb },

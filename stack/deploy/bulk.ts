@@ -5,22 +5,17 @@
  * replaces the marks with the results. After a kill they remain, so any later run reads these resources before it compares. The plugin
  * refuses every step that has no mark.
  */
-import { readFileSync } from "node:fs";
-import { resolve } from "node:path";
-import { findPulumiProject, stackFileOf } from "../../clients/pulumiProject";
 import type { ExportedState, RecordedResource } from "../../clients/pulumiState";
-import { listTree } from "../../common/listTree";
 import type { BulkRun } from "../../common/runContext";
 import { digestUrn } from "../../provider/bulkRun";
 import { INTENDED, isIntended } from "../../provider/intended";
 import { addReason } from "../../provider/unfinishedReason";
 import { isNumerous, SERVICES } from "../../site/deployed/resources";
-import { loadStack } from "../../site/load";
-import { peekField } from "../../site/peekField";
 import type { StackCommands } from "../engine/stackCommands";
 import type { Step } from "../preview/steps";
 import { editResources } from "../stateEdit";
 import { canMark, findDonors, isApp, isGroup, recordIntention } from "./bulkWork";
+import { listWorkFiles } from "./workFiles";
 
 /** With fewer, the writes cost too little to start the engine for a separate preview. */
 export const LARGE_SITE_HOSTS = 100;
@@ -71,19 +66,7 @@ export const isLargeSite = ({ resources }: ExportedState): boolean =>
     new Set(resources.filter(isNumerous).map(({ inputs }) => inputs?.["host"])).size >= LARGE_SITE_HOSTS;
 
 /** Only a preview can tell how many apps there are, but a stack with so many files is worth one. */
-export function declaresManyApps({ folder, name }: StackCommands): boolean {
-    const project = findPulumiProject(folder);
-    const file = project && stackFileOf(project, name);
-    try {
-        // Large stack files take a while to load.
-        if (file === undefined || !readFileSync(file, "utf8").includes("apps")) return false;
-        const folders = peekField(loadStack(file).config, "apps") ?? [];
-        return folders.flatMap((one) => listTree(resolve(folder, one))).length >= LARGE_STACK_APPS;
-    } catch {
-        // The program reports it.
-        return false;
-    }
-}
+export const declaresManyApps = (stack: StackCommands): boolean => listWorkFiles(stack, "apps").length >= LARGE_STACK_APPS;
 
 /** Whether a refresh would find all that the step does. It looks only at the files and units that the state names. */
 function isObservable({ paths, after }: Step, recorded: RecordedResource): boolean {

@@ -24,6 +24,7 @@ import { askLine, isInTerminal } from "../passphrase";
 import { PulumiStack, type StackState } from "../pulumiStack";
 import { compareCheckout, type Comparison } from "./lastDeployment";
 import { findRestartFile, restartMetronomes } from "./restartMetronome";
+import { hasNewerWork } from "./workFiles";
 
 /** A deployment that has ended. */
 export interface Deployed {
@@ -80,7 +81,7 @@ function checkVariable(): void {
 /**
  * Says what was deployed last.
  *
- * @returns whether that was this checkout
+ * @returns whether that was this checkout, and no app or job has been edited since
  * @throws {DeploymentRefused} if the run must not go on with this checkout
  */
 export async function checkCheckout(
@@ -94,7 +95,7 @@ export async function checkCheckout(
     const comparison = await compareCheckout(last, location);
     process.stderr.write(`${wrapLines(comparison.text, process.stderr)}\n`);
     if (comparison.isStale && mode !== "warn") await admitStaleCheckout(location, comparison, mode);
-    return comparison.isRecorded === true;
+    return comparison.isRecorded === true && !hasNewerWork(stack, Date.parse(last.startTime));
 }
 
 async function admitStaleCheckout(

@@ -244,16 +244,13 @@ export async function runPulumi(args: readonly string[], { runOnStack }: RunOpti
         : { plugins: [], env: backendEnv };
     const { say } = await importSteps();
     const stateBytes = stack === undefined ? 0 : measureState(stack);
-    const commandEnv = {
-        ...env,
-        // A first deployment may grow to any size.
-        ...memoryEnv(stateBytes < EMPTY_STATE_BYTES ? Infinity : stateBytes),
-        ...previewEnv(args, process.env, stateBytes),
-    };
+    // A first deployment may grow to any size.
+    const stackEnv = { ...env, ...memoryEnv(stateBytes < EMPTY_STATE_BYTES ? Infinity : stateBytes) };
+    const commandEnv = { ...stackEnv, ...previewEnv(args, process.env, stateBytes) };
     const run: StackRun["run"] = (all, options) => runInForeground({ ...engine, env: commandEnv }, all, options);
     const code =
         stack && runOnStack
-            ? await runOnStack(args, { stack, engine: { ...engine, env }, run })
+            ? await runOnStack(args, { stack, engine: { ...engine, env: stackEnv }, run })
             : (await run(args)).code;
     if (code !== 0 && stack !== undefined) process.stderr.write(explainSyntax(stack.file) + explainPolicyPacks(args));
     if (isDeployment && (code === 0 || findStateFile(stack.backend, stack) !== undefined)) writeRecord(stack, plugins);

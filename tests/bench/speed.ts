@@ -26,6 +26,7 @@ import {
 const ROUNDS = Number(process.env["BENCH_ROUNDS"] ?? 3);
 const [FEW = 50, MANY = 400] = process.env["BENCH_CAMPAIGNS"]?.split(",").map(Number) ?? [];
 const SITE = ["config", "pulumi-mesos:site"];
+const RELEASE_DEFAULTS = { "zookeeper.tls": false, "masters.tls": false, "firewall.bareMetal": "open" };
 const NOW: Commit = { projectDir, project, bundle };
 
 const readStack = (root: string, file: string) => parseDocument(readFileSync(join(root, file), "utf8"));
@@ -50,6 +51,9 @@ async function deployLab(commit: Commit, release: Commit, marathonUrl: string) {
     const stack = readStack(release.projectDir, "lab/Pulumi.lab.yaml");
     stack.setIn([...SITE, "marathon"], { existing: { urls: [marathonUrl] } });
     stack.setIn([...SITE, "apps"], ["apps"]);
+    // These were the release's defaults, so both sides get the same resources.
+    if (commit !== release)
+        for (const [path, value] of Object.entries(RELEASE_DEFAULTS)) stack.setIn([...SITE, ...path.split(".")], value);
     const { dir, env: engineEnv } = await commit.project("up", { lab: stack.toString() });
     commit.bundle("tests/fakes/plugin.ts", join(dir, "bin", "plugin", "provider.js"));
     for (const folder of ["hosts", "apps"]) mkdirSync(join(dir, folder));

@@ -1,4 +1,6 @@
 /** What `pulumi-mesos up` shows in a pipe. */
+import { rmSync } from "node:fs";
+import { join } from "node:path";
 import { writeLockSsh } from "../fakes/lockHosts";
 import { type Services, startServices } from "./services";
 import { LAB, Stack } from "./stack";
@@ -48,4 +50,7 @@ test("a run ends after its preview only if there is nothing to do", () => {
     expect(stdout).toMatch(/^Previewing update.*\d+ unchanged\s+Nothing to update\.\n$/s);
     expect(stderr).not.toContain("--plan");
     expect([status, stack.readState()]).toEqual([0, state]);
+    // Only the preview can find this change.
+    rmSync(join(stack.dir, "apps", "web.json"));
+    expect(stack.tool("up", "--yes").stdout).toMatch(/\nChanges:\n {4}\d deleted: .*web/);
 });

@@ -1,5 +1,5 @@
 /** The safeguards around every deployment, and their order. The lock, the comparison and the restart have suites of their own. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readRunContext, updateRunContext } from "../../../../common/runContext";
@@ -66,6 +66,21 @@ afterAll(() => {
     process.env = environment;
     jest.restoreAllMocks();
     rmSync(folder, { recursive: true });
+});
+
+test.each([
+    ["2000-01-01T00:00:00Z", false],
+    ["2100-01-01T00:00:00Z", true],
+])("this checkout, deployed at %s, counts as recorded unless an app is newer: %p", async (startTime, expected) => {
+    mkdirSync(join(folder, "apps"), { recursive: true });
+    writeFileSync(join(folder, "apps", "web.json"), "{}");
+    writeFileSync(join(folder, "Pulumi.yaml"), "name: pulumi-mesos");
+    declare({ apps: ["apps"] });
+    jest.spyOn(stack, "findLastDeployment").mockResolvedValue({ startTime } as Update);
+    jest.mocked(compareCheckout).mockResolvedValue({ isStale: false, isRecorded: true, text: "" });
+    const work = jest.fn(succeed);
+    await run({}, work);
+    expect(work).toHaveBeenCalledWith(expect.any(Function), expected);
 });
 
 describe("the lock", () => {
