@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { stringify } from "yaml";
+import * as z from "zod";
 import { REFERENCE } from "../../definitions/references";
 import type { MarathonClient } from "../../clients/marathon/client";
 import { factsFromInfo } from "../../definitions/marathon";
@@ -9,7 +10,7 @@ import { dependenciesOf } from "../../definitions/marathon/paths";
 import { dependenciesOf as listJobDependencies } from "../../definitions/metronome/dependents";
 import { findPulumiProject } from "../../clients/pulumiProject";
 import { firstLine, UsageError, UserError } from "../../common/errors";
-import { asObject, asString, type JsonObject } from "../../common/json";
+import type { JsonObject } from "../../common/json";
 import { suggestName } from "../../common/nearest";
 import { formatCount } from "../../common/wording";
 import { warn } from "../../common/warn";
@@ -115,11 +116,14 @@ async function readStoredSecrets(
         warn(`the stack's secrets cannot be read, so their values may remain in the files: ${firstLine(stderr)}`);
         return stored;
     }
-    const config = asObject(JSON.parse(stdout.toString()));
+    const config = z
+        .record(z.string(), z.object({ value: z.string().optional() }))
+        .parse(JSON.parse(stdout.toString()));
     const project = findPulumiProject(folder)?.name ?? "";
     for (const name of names) {
         const key = listConfigKeys(name, project).find((one) => one in config);
-        if (key !== undefined) stored.set(name, asString(asObject(config[key])["value"]));
+        const value = config[key ?? ""]?.value;
+        if (value !== undefined) stored.set(name, value);
     }
     return stored;
 }

@@ -1,10 +1,10 @@
 /** `pulumi-mesos run`: starts a job now, or controls a campaign. */
+import * as z from "zod";
 import { NEW_RUN, type RunEntry } from "../../clients/batch/runs";
 import type { Action } from "../../clients/batch/types";
 import type { OutputStream } from "../../clients/mesos/agent";
 import type { MetronomeClient } from "../../clients/metronome/client";
 import { UsageError } from "../../common/errors";
-import { asString } from "../../common/json";
 import { type Batch, matchBatches, orBatch, requireBatch } from "../../operations/observe/batches";
 import { connectServers, type OpenSite, openSite } from "../../operations/observe/connect";
 import { findWorkToChange } from "../../operations/observe/listTargets";
@@ -164,13 +164,15 @@ async function chooseActions({ client }: Batch, options: RunOptions): Promise<(A
     return isStopped && options.task === undefined ? ["retry", "resume"] : ["retry"];
 }
 
+const batchState = z.object({ state: z.string() });
+
 /** @returns its last state */
 async function waitForEnd({ kind, name, client, describe }: Batch): Promise<string> {
     const signal = watchInterruption();
     let told = "";
     for (;;) {
         const status = await client.readStatus();
-        const state = asString(status["state"]);
+        const { state } = batchState.parse(status);
         const { text } = describe(status);
         if (text !== told) process.stderr.write(`${kind} ${name}: ${text}\n`);
         told = text;
@@ -191,7 +193,7 @@ async function controlBatch(batch: Batch, options: RunOptions): Promise<number> 
     const isAccepted = answers.every((answer) => answer.isAccepted);
     const message = answers.map(({ text }) => text.trim()).join(" ");
     if (!json) process.stdout.write(`${message}\n`);
-    const state = wait && isAccepted ? await waitForEnd(batch) : asString((await client.readStatus())["state"]);
+    const state = wait && isAccepted ? await waitForEnd(batch) : batchState.parse(await client.readStatus()).state;
     if (json) process.stdout.write(`${JSON.stringify({ version: 1, kind, name, state, message }, undefined, 2)}\n`);
     return isAccepted && (!wait || state === "passed") ? 0 : 1;
 }

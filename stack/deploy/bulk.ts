@@ -66,7 +66,8 @@ export const isLargeSite = ({ resources }: ExportedState): boolean =>
     new Set(resources.filter(isNumerous).map(({ inputs }) => inputs?.["host"])).size >= LARGE_SITE_HOSTS;
 
 /** Only a preview can tell how many apps there are, but a stack with so many files is worth one. */
-export const declaresManyApps = (stack: StackCommands): boolean => listWorkFiles(stack, "apps").length >= LARGE_STACK_APPS;
+export const declaresManyApps = (stack: StackCommands): boolean =>
+    listWorkFiles(stack, "apps").length >= LARGE_STACK_APPS;
 
 /** Whether a refresh would find all that the step does. It looks only at the files and units that the state names. */
 function isObservable({ paths, after }: Step, recorded: RecordedResource): boolean {

@@ -95,7 +95,8 @@ export async function checkCheckout(
     const comparison = await compareCheckout(last, location);
     process.stderr.write(`${wrapLines(comparison.text, process.stderr)}\n`);
     if (comparison.isStale && mode !== "warn") await admitStaleCheckout(location, comparison, mode);
-    return comparison.isRecorded === true && !hasNewerWork(stack, Date.parse(last.startTime));
+    // The history has whole seconds.
+    return comparison.isRecorded === true && !hasNewerWork(stack, Date.parse(last.startTime) + 1000);
 }
 
 async function admitStaleCheckout(
