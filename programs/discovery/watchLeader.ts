@@ -3,14 +3,16 @@
  * only time out after half a minute. By then the new leader may have replaced every task that a load balancer knows.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import * as z from "zod";
 import { type Endpoint, HttpGroup } from "../../clients/http/group";
-import { asString, isObject } from "../../common/json";
 
 /** Well within the 10 s after which ZooKeeper gives up a leader by default. */
 const WITH_LEADER_MS = 3000;
 const WITHOUT_LEADER_MS = 500;
 /** A standby forwards the request to the dead leader, and does not give it up when there is a new one. */
 const ANSWER_MS = 1000;
+
+const leaderSchema = z.object({ leader: z.string().min(1) });
 
 interface Answer {
     readonly url: string;
@@ -19,9 +21,7 @@ interface Answer {
 
 async function askServer(endpoint: Endpoint, url: string): Promise<Answer> {
     const body = await new HttpGroup("Marathon", { ...endpoint, urls: [url] }).tryGet("/v2/leader", ANSWER_MS);
-    const leader = isObject(body) ? asString(body["leader"]) : "";
-    if (leader === "") throw new Error(`${url} names no leader`);
-    return { url, leader };
+    return { url, leader: leaderSchema.parse(body).leader };
 }
 
 /** @param onChange gets the URL of a server that reaches the new leader. After a time without one, the same server may lead again */

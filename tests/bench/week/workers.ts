@@ -2,7 +2,8 @@
 import type { Offer, TaskState } from "../../../clients/scheduler";
 import type { Notice } from "../../../programs/sharing/yielding";
 import type { Backlog } from "../../../workloads/workQueue/program/demand";
-import { type Manager, parseManagers, parseQueue } from "../../../workloads/workQueue/program/records";
+import { statusSchema } from "../../../workloads/workQueue/program/answers";
+import { type Manager, parseManagers, toQueue } from "../../../workloads/workQueue/program/records";
 import type { Config } from "../../../workloads/workQueue/program/settings";
 import { workerLifeSec } from "../../../workloads/workQueue/program/task";
 import { createWorkerId } from "../../../workloads/workQueue/program/workers";
@@ -109,11 +110,13 @@ export class Workers {
                 [{ type: "wq_master", project, address: project, port: 1 }],
                 /./,
             )[0] as Manager;
-            const queue = parseQueue({
-                tasks_waiting: waiting,
-                tasks_on_workers: jobs.length,
-                workers_connected: jobs.length,
-            });
+            const queue = toQueue(
+                statusSchema.parse({
+                    tasks_waiting: waiting,
+                    tasks_on_workers: jobs.length,
+                    workers_connected: jobs.length,
+                }),
+            );
             return {
                 project,
                 manager,

@@ -5,7 +5,7 @@
  * others as `tasks_left`, and their number in each step in the tags of that step's tasks.
  */
 import { groupBy } from "../../../common/groupBy";
-import { asNumber, asString, objectsIn } from "../../../common/json";
+import type { Task } from "./answers";
 import { isWaiting, isWithdrawn, type Queue, sizeOfCategory, type TaskGroup } from "./records";
 
 /** Follows one campaign's manager. */
@@ -18,19 +18,14 @@ export class HeldBack {
         return left > 0 && new Set(categories.map(({ name }) => sizeOfCategory(name))).size > 1;
     }
 
-    /**
-     * The count of a waiting task is current. When workers take tasks faster than the campaign adds them, the newest one has the best.
-     * @param answer to `task_status`
-     */
-    public update(answer: unknown): void {
-        const tasks = objectsIn(answer)
+    /** The count of a waiting task is current. When workers take tasks faster than the campaign adds them, the newest one has the best. */
+    public update(tasks: readonly Task[]): void {
+        const wanted = tasks
             .filter((task) => !isWithdrawn(task))
-            .sort(
-                (a, b) => Number(isWaiting(a)) - Number(isWaiting(b)) || asNumber(a["taskid"]) - asNumber(b["taskid"]),
-            );
+            .sort((a, b) => Number(isWaiting(a)) - Number(isWaiting(b)) || a.id - b.id);
         this.left.clear();
-        for (const { category, tag } of tasks)
-            this.left.set(asString(category), Number(/ left=(\d+)$/.exec(asString(tag))?.[1] ?? 0));
+        for (const { category = "", tag = "" } of wanted)
+            this.left.set(category, Number(/ left=(\d+)$/.exec(tag)?.[1] ?? 0));
     }
 
     /** Divides the queue's count, which is newer than the tags, among the steps. */

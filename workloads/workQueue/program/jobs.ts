@@ -1,6 +1,6 @@
 /** The jobs that run on workers: what an eviction would lose, and what has been lost. */
 import { groupBy } from "../../../common/groupBy";
-import { asNumber, asString, type JsonObject, objectsIn } from "../../../common/json";
+import type { Task } from "./answers";
 import { isSameHost } from "./blockedHosts";
 import { isWaiting, isWithdrawn, sizeOfCategory, sizeOfTask } from "./records";
 import { findSize, type Size, sizeFor, tasksPerWorker } from "./sizes";
@@ -19,8 +19,6 @@ export interface RunningJob {
     readonly isOfCampaign?: boolean;
 }
 
-const idOf = (task: JsonObject): number => asNumber(task["taskid"] ?? task["task_id"]);
-
 /**
  * Follows one manager's jobs. A job that was running, and then waits or has started again, has lost its work. A campaign submits such a
  * job as a new task, and adds up the lost seconds of each step in the tags of that step's tasks.
@@ -36,8 +34,8 @@ export class JobLedger {
 
     public constructor(private readonly sizes: readonly Size[] = []) {}
 
-    private countCpus(record: JsonObject): number {
-        const ofJob = sizeOfCategory(asString(record["category"]));
+    private countCpus(record: Task): number {
+        const ofJob = sizeOfCategory(record.category);
         if (ofJob !== undefined) return findSize(ofJob, this.sizes)?.cpus ?? 1;
         const task = sizeOfTask(record);
         const size = sizeFor(task, this.sizes);
@@ -45,10 +43,10 @@ export class JobLedger {
     }
 
     /** The sums in the first list may have been counted by the framework's former leader. */
-    private countTaggedLosses(tasks: readonly JsonObject[]): void {
+    private countTaggedLosses(tasks: readonly Task[]): void {
         for (const task of tasks) {
-            const step = asString(task["category"]);
-            const sumSec = Number(/ lost=(\d+)/.exec(asString(task["tag"]))?.[1] ?? 0);
+            const { category: step = "", tag = "" } = task;
+            const sumSec = Number(/ lost=(\d+)/.exec(tag)?.[1] ?? 0);
             const newSec = sumSec - (this.taggedSec.get(step) ?? 0);
             if (newSec <= 0) continue;
             this.taggedSec.set(step, sumSec);
@@ -56,28 +54,24 @@ export class JobLedger {
         }
     }
 
-    /** @param answer to `task_status`, of Work Queue or TaskVine */
-    public update(answer: unknown, nowMs: number): void {
-        const tasks = objectsIn(answer);
+    public update(tasks: readonly Task[], nowMs: number): void {
         this.countTaggedLosses(tasks);
         const before = this.byId;
         this.byId = new Map();
         for (const task of tasks) {
-            const id = idOf(task);
-            const host = asString(task["host"]).toLowerCase();
-            const attempt = asNumber(task["time_when_commit_start"]);
+            const { id, host = "", connection = "", time_when_commit_start: attempt } = task;
             if (isWithdrawn(task)) continue;
             const earlier = before.get(id);
             const isRepeated = host === "" ? isWaiting(task) : attempt !== earlier?.attempt;
             if (earlier?.isOfCampaign === false && isRepeated) this.lostCoreSec += sumCoreSec([earlier], this.listedMs);
             if (host === "" || attempt === 0) continue;
             this.byId.set(id, {
-                host,
-                connection: asString(task["address_port"] ?? task["addrport"]),
+                host: host.toLowerCase(),
+                connection,
                 cores: this.countCpus(task),
-                beganMs: nowMs - Math.max(0, asNumber(task["current_time"]) - attempt) / 1000,
+                beganMs: nowMs - Math.max(0, task.current_time - attempt) / 1000,
                 attempt,
-                isOfCampaign: sizeOfCategory(asString(task["category"])) !== undefined,
+                isOfCampaign: sizeOfCategory(task.category) !== undefined,
             });
         }
         this.running = [...this.byId.values()];

@@ -1,17 +1,10 @@
 /** Follows the queue of one manager, which reports to the catalog only once a minute. */
 import { messageOf } from "../../../programs/service/process";
+import { parseStatus, parseTasks } from "./answers";
 import { HeldBack } from "./heldBack";
 import type { JobLedger } from "./jobs";
 import { askManager, ManagerError } from "./managers";
-import {
-    groupQueue,
-    isStatusOf,
-    type Manager,
-    parseQueueStatus,
-    parseTaskStatus,
-    type Queue,
-    type TaskGroup,
-} from "./records";
+import { groupQueue, groupTasks, type Manager, type Queue, type TaskGroup, toQueue } from "./records";
 
 /** How long a poll waits for a manager. A later answer is used by a later poll. */
 const WAIT_MS = 2000;
@@ -175,14 +168,11 @@ export class ManagerWatcher {
     }
 
     private async askForQueue(manager: Manager, address: string): Promise<Answer> {
-        const status = await this.ask(
-            manager,
-            address,
-            manager.system === "TaskVine" ? "manager_status" : "queue_status",
-        );
+        const question = manager.system === "TaskVine" ? "manager_status" : "queue_status";
+        const status = parseStatus(await this.ask(manager, address, question));
         // Ports are reused, and a private address may belong to another host here.
-        if (!isStatusOf(manager, status)) throw new ManagerError("gone", `${address}: another manager answers`);
-        return { address, queue: parseQueueStatus(status) ?? manager.queue };
+        if (status?.project !== manager.project) throw new ManagerError("gone", `${address}: another manager answers`);
+        return { address, queue: toQueue(status) };
     }
 
     /** Lists the tasks one by one, for their ages and for sizes that the sums do not reveal. This is work for the manager, so it is done rarely. */
@@ -191,14 +181,14 @@ export class ManagerWatcher {
         if (this.taskList !== undefined && this.taskList.expiresMs > startMs) return;
         this.nextJobsMs = startMs + ANSWER_MS;
         try {
-            const tasks = await this.ask(manager, address, "task_status");
+            const tasks = parseTasks(await this.ask(manager, address, "task_status"));
             const endMs = Date.now();
             this.ledger.update(tasks, endMs);
             this.heldBack.update(tasks);
             this.nextJobsMs = endMs + Math.max(JOBS_INTERVAL_MS, LIST_PAUSE_FACTOR * (endMs - startMs));
             // A long wait means a busy application rather than a long list.
             const pauseMs = Math.min(ANSWER_MS, Math.max(LIST_INTERVAL_MS, LIST_PAUSE_FACTOR * (endMs - startMs)));
-            this.taskList = { groups: parseTaskStatus(tasks), expiresMs: endMs + pauseMs };
+            this.taskList = { groups: groupTasks(tasks), expiresMs: endMs + pauseMs };
         } catch {
             // The last list, or else the sums, serve until the next poll.
         }

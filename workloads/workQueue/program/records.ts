@@ -1,18 +1,9 @@
-/**
- * Reads the JSON of catalogs (`/query.json`) and managers (`queue_status`, `manager_status`, `task_status`).
- *
- * Nothing may be taken for granted: fields differ between releases, and a catalog accepts records from anyone.
- */
+/** Managers, their queues and the sizes of their tasks, from what catalogs and managers answer. */
 import { isIP } from "node:net";
-import { asString, type JsonObject, objectsIn } from "../../../common/json";
+import { type ManagerRecord, type ManagerStatus, parseRecords, type Task } from "./answers";
 import { isSizeOfJob, type TaskSize } from "./sizes";
-import { DEBIAN, type Software, type System } from "./versions";
+import { DEBIAN, type Software } from "./versions";
 
-const SYSTEMS = new Map<string, System>([
-    ["wq_master", "Work Queue"],
-    ["wq_manager", "Work Queue"],
-    ["vine_manager", "TaskVine"],
-]);
 const DIMENSIONS = ["cores", "memMiB", "diskMiB", "gpus"] as const;
 const MAX_INTERFACES = 16;
 const MAX_BLOCKED_HOSTS = 2000;
@@ -83,58 +74,45 @@ export interface TaskGroup {
     readonly count: number;
 }
 
-/** A count or an amount; 0 for anything else. */
-function parseAmount(value: unknown): number {
-    const number = typeof value === "string" ? Number(value.replace(/^[~>]/, "")) : value;
-    return typeof number === "number" && Number.isFinite(number) && number > 0 ? number : 0;
-}
-
-/** Work Queue omits sizes that a task does not declare, or writes -1. */
-const parseSize = (cores: unknown, memory: unknown, disk: unknown, gpus: unknown): TaskSize => ({
-    cores: parseAmount(cores) || undefined,
-    memMiB: parseAmount(memory) || undefined,
-    diskMiB: parseAmount(disk) || undefined,
-    gpus: parseAmount(gpus) || undefined,
+/** 0 stands for what a task does not declare. */
+const toSize = (cores = 0, memory = 0, disk = 0, gpus = 0): TaskSize => ({
+    cores: cores || undefined,
+    memMiB: memory || undefined,
+    diskMiB: disk || undefined,
+    gpus: gpus || undefined,
 });
 
-const parseBlockedHosts = (hosts: unknown): string[] | undefined =>
-    Array.isArray(hosts) ? hosts.slice(0, MAX_BLOCKED_HOSTS).map((host) => asString(host).toLowerCase()) : undefined;
-
 /** A campaign no longer wants the task. If it waits, it expires within seconds. If it runs, it fills a worker that is leaving. */
-export const isWithdrawn = ({ tag }: JsonObject): boolean => tag === "withdrawn";
+export const isWithdrawn = ({ tag }: Task): boolean => tag === "withdrawn";
 
 /** @returns the name of the size in a campaign's category, `campaign:SIZE:STEP` */
-export function sizeOfCategory(category: string): string | undefined {
+export function sizeOfCategory(category = ""): string | undefined {
     const [prefix, size = ""] = category.split(":");
     return prefix === "campaign" && isSizeOfJob(size) ? size : undefined;
 }
 
-/** @param record of a manager, from the catalog or from the manager itself */
-export function parseQueue(record: Readonly<Record<string, unknown>>): Queue {
-    const categories = objectsIn(record["categories"]);
-    const largest = categories.find(({ category }) => category === "whole queue") ?? {};
+export function toQueue(status: ManagerStatus): Queue {
+    const { categories } = status;
+    const largest = categories.find(({ category }) => category === "whole queue");
     // A task that never runs heads a campaign's queue (`make_placeholder` in engine.py).
-    const placeholders = categories.find(({ category }) => category === "withdrawn") ?? {};
+    const placeholders = categories.find(({ category }) => category === "withdrawn");
     return {
-        waiting: Math.max(0, parseAmount(record["tasks_waiting"]) - parseAmount(placeholders["tasks_waiting"])),
-        onWorkers: parseAmount(record["tasks_on_workers"] ?? record["tasks_running"]),
-        workersConnected: parseAmount(record["workers_connected"]),
-        coresConnected: parseAmount(record["cores_total"]),
-        largest: parseSize(largest["max_cores"], largest["max_memory"], largest["max_disk"], largest["max_gpus"]),
+        waiting: Math.max(0, status.tasks_waiting - (placeholders?.tasks_waiting ?? 0)),
+        onWorkers: status.tasks_on_workers ?? status.tasks_running,
+        workersConnected: status.workers_connected,
+        coresConnected: status.cores_total,
+        largest: toSize(largest?.max_cores, largest?.max_memory, largest?.max_disk, largest?.max_gpus),
         total: {
-            cores: parseAmount(record["tasks_total_cores"]),
-            memMiB: parseAmount(record["tasks_total_memory"]),
-            diskMiB: parseAmount(record["tasks_total_disk"]),
-            gpus: parseAmount(record["tasks_total_gpus"]),
+            cores: status.tasks_total_cores,
+            memMiB: status.tasks_total_memory,
+            diskMiB: status.tasks_total_disk,
+            gpus: status.tasks_total_gpus,
         },
-        blockedHosts: parseBlockedHosts(record["workers_blocked"]),
-        left: parseAmount(record["tasks_left"]) || undefined,
+        blockedHosts: status.workers_blocked?.slice(0, MAX_BLOCKED_HOSTS).flatMap((host) => host?.toLowerCase() ?? []),
+        left: status.tasks_left || undefined,
         categories: categories
             .filter((one) => one !== largest && one !== placeholders)
-            .map((one) => ({
-                name: asString(one["category"]),
-                count: parseAmount(one["tasks_waiting"]) + parseAmount(one["tasks_on_workers"]),
-            }))
+            .map((one) => ({ name: one.category ?? "", count: one.tasks_waiting + one.tasks_on_workers }))
             .filter(({ count }) => count > 0),
     };
 }
@@ -143,48 +121,43 @@ export function parseQueue(record: Readonly<Record<string, unknown>>): Queue {
 export const managerId = ({ address, startedSec }: Manager): string => `${address} ${startedSec}`;
 
 /** Hosts that a manager announces besides the one that the catalog has seen. */
-function parseOtherHosts(record: JsonObject): string[] {
-    if (record["manager_preferred_connection"] === "by_hostname") return [asString(record["name"])].filter(Boolean);
-    if (record["manager_preferred_connection"] === "by_apparent_ip") return [];
-    // The field is `address` since 7.9.
-    return objectsIn(record["network_interfaces"])
-        .map(({ address, host }) => asString(address ?? host))
+function listOtherHosts(record: ManagerRecord): string[] {
+    const { name, manager_preferred_connection: preferred } = record;
+    if (preferred === "by_hostname") return name === undefined ? [] : [name];
+    if (preferred === "by_apparent_ip") return [];
+    return record.network_interfaces
+        .flatMap(({ address, host }) => address ?? host ?? [])
         .filter((host) => isIP(host) !== 0 && !LINK_LOCAL.test(host))
         .slice(0, MAX_INTERFACES);
 }
 
-function parseSoftware(record: JsonObject, system: System): Software {
-    const version = /^[\w. -]{0,40}/.exec(asString(record["version"]))?.[0] ?? "";
+function toSoftware({ type, version: reported = "", protocol, ssl }: ManagerRecord): Software {
+    const version = /^[\w. -]{0,40}/.exec(reported)?.[0] ?? "";
     // Later builds of the development branch report `ssl`.
-    const isDebian = version.startsWith("8.0.0") && record["ssl"] === undefined;
+    const isDebian = version.startsWith("8.0.0") && ssl === undefined;
     return {
-        system,
+        system: type === "vine_manager" ? "TaskVine" : "Work Queue",
         version,
         release: isDebian ? DEBIAN : /^7\.\d+/.exec(version)?.[0],
-        protocol: parseAmount(record["protocol"]) || undefined,
-        tls: record["ssl"] === true,
+        protocol: protocol || undefined,
+        tls: ssl === true,
     };
 }
 
-function parseManager(record: JsonObject): Manager | undefined {
-    const project = asString(record["project"]);
-    const host = asString(record["address"]) || asString(record["name"]);
-    const port = parseAmount(record["port"]);
-    const system = SYSTEMS.get(asString(record["type"]));
-    if (system === undefined || project === "" || host === "" || port > 65_535) {
-        return undefined;
-    }
+function toManager(record: ManagerRecord): Manager | undefined {
+    const { project, port, priority, name, address: host = name } = record;
+    if (host === undefined) return undefined;
     return {
-        ...parseSoftware(record, system),
+        ...toSoftware(record),
         project,
         address: `${host}:${port}`,
-        addresses: [...new Set([host, ...parseOtherHosts(record)])]
+        addresses: [...new Set([host, ...listOtherHosts(record)])]
             .sort((a, b) => Number(LOOPBACK.test(a)) - Number(LOOPBACK.test(b)))
-            .map((name) => `${name}:${port}`),
-        startedSec: parseAmount(record["starttime"]),
-        heardSec: parseAmount(record["lastheardfrom"]),
-        priority: record["priority"] === undefined ? undefined : parseAmount(record["priority"]),
-        queue: parseQueue(record),
+            .map((one) => `${one}:${port}`),
+        startedSec: record.starttime,
+        heardSec: record.lastheardfrom,
+        priority,
+        queue: toQueue(record),
     };
 }
 
@@ -205,33 +178,23 @@ export function newestManagers(managers: readonly Manager[]): Manager[] {
  */
 export const parseManagers = (answer: unknown, projects: RegExp): Manager[] =>
     newestManagers(
-        objectsIn(answer)
-            .flatMap((record) => parseManager(record) ?? [])
+        parseRecords(answer)
+            .flatMap((record) => toManager(record) ?? [])
             .filter(({ project }) => projects.test(project)),
     );
 
-/** Reads a manager's answer to `queue_status`; undefined when it contains no queue. */
-export function parseQueueStatus(answer: unknown): Queue | undefined {
-    const [record] = objectsIn(answer);
-    return record && parseQueue(record);
-}
+export const sizeOfTask = ({ cores, memory, disk, gpus }: Task): TaskSize => toSize(cores, memory, disk, gpus);
 
-/** False if the answer to `queue_status` names another project than the catalog does. */
-export const isStatusOf = (manager: Manager, answer: unknown): boolean =>
-    objectsIn(answer).every(({ project = manager.project }) => project === manager.project);
+export const isWaiting = ({ state = "" }: Task): boolean => /^(waiting|ready)$/i.test(state);
 
-export const sizeOfTask = ({ cores, memory, disk, gpus }: JsonObject): TaskSize => parseSize(cores, memory, disk, gpus);
-
-export const isWaiting = ({ state }: JsonObject): boolean => /^(waiting|ready)$/i.test(asString(state));
-
-/** Reads a manager's answer to `task_status`: its waiting and running tasks by size. */
-export function parseTaskStatus(answer: unknown): TaskGroup[] {
+/** The waiting and running ones, by size. */
+export function groupTasks(tasks: readonly Task[]): TaskGroup[] {
     const groups = new Map<string, { size: TaskSize; count: number }>();
-    for (const task of objectsIn(answer)) {
-        const { state, needs_library: library } = task;
+    for (const task of tasks) {
+        const { state = "", needs_library: library } = task;
         // A running function call of TaskVine uses the resources of its library, which is listed as a task.
         const isRunningCall = library !== undefined && state === "RUNNING";
-        const needsWorker = isWaiting(task) || (/^running$/i.test(asString(state)) && !isRunningCall);
+        const needsWorker = isWaiting(task) || (/^running$/i.test(state) && !isRunningCall);
         if (!needsWorker) continue;
         const size = sizeOfTask(task);
         const key = JSON.stringify(size);
@@ -258,6 +221,6 @@ export function groupQueue({ waiting, onWorkers, largest, total }: Queue): { gro
         const [most, average] = [declared[name] ?? 0, total[name] / count];
         return most > average - 1e-6 ? most : Math.ceil(average);
     };
-    const size = parseSize(sizeIn("cores"), sizeIn("memMiB"), sizeIn("diskMiB"), sizeIn("gpus"));
+    const size = toSize(sizeIn("cores"), sizeIn("memMiB"), sizeIn("diskMiB"), sizeIn("gpus"));
     return { groups: [{ size, count }], exact };
 }

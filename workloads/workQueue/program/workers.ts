@@ -6,7 +6,7 @@ export interface Worker extends KnownTask {
     readonly launchedMs: number;
     /** Whether it finishes its jobs when it is asked to leave. Mesos kills workers of version 1.3 and before after ten seconds. */
     readonly canFinish: boolean;
-    /** Of the host that it was sent to, by `markOfHost`. @default - it asks a catalog for its manager */
+    /** Of the host that it was sent to, by `markOfHost`. @default - its manager is not declared */
     readonly hostMark?: number | undefined;
 }
 

@@ -14,6 +14,7 @@ def submit(category, tag):
     task.specify_tag(tag)
     manager.submit(task)
     return task
+manager.specify_name("${RECORDS.debian.project}")
 submit("withdrawn", "")
 submit("campaign:1c-500m-500d-0g:job", "1 left=700")
 submit("campaign:1c-500m-500d-0g:job", "2 left=700")

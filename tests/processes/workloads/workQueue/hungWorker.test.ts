@@ -6,12 +6,11 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TaskStatus } from "../../../../clients/scheduler";
-import { parseQueue } from "../../../../workloads/workQueue/program/records";
 import { describeWorkerTask } from "../../../../workloads/workQueue/program/task";
 import { WorkerTracker } from "../../../../workloads/workQueue/program/workerTracker";
 import { hostTest } from "../../../support/hostTest";
 import { until } from "../../../support/until";
-import { createConfig, SAME, toManager } from "../../../unit/workloads/workQueue/samples";
+import { createConfig, SAME, parseQueue, toManager } from "../../../unit/workloads/workQueue/samples";
 
 const SIZE = { name: "small", cores: 1, cpus: 1, memMiB: 200, diskMiB: 100, gpus: 0 };
 const folders: string[] = [];

@@ -1,6 +1,7 @@
 /** Real workers in the scripts of their Mesos task leave real managers: a campaign's, and other people's. */
 import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { parseTasks } from "../../../../workloads/workQueue/program/answers";
 import { JobLedger } from "../../../../workloads/workQueue/program/jobs";
 import { askManager } from "../../../../workloads/workQueue/program/managers";
 import { sizeOfJob } from "../../../../workloads/workQueue/program/sizes";
@@ -17,7 +18,9 @@ const listStarts = (bed: CampaignBed): string =>
 
 async function listJobs(bed: CampaignBed, ledger: JobLedger): Promise<void> {
     ledger.update(
-        await askManager(`127.0.0.1:${bed.port}`, "task_status", { timeoutMs: PATIENCE_MS, password: "secret" }),
+        parseTasks(
+            await askManager(`127.0.0.1:${bed.port}`, "task_status", { timeoutMs: PATIENCE_MS, password: "secret" }),
+        ),
         Date.now(),
     );
 }

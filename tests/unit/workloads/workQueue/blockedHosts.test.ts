@@ -1,10 +1,9 @@
 /** Hosts that a manager has blocked. Debian's 9.9 and 7.16.4 both list them in `workers_blocked`. */
 import type { Offer } from "../../../../clients/scheduler";
 import type { Backlog } from "../../../../workloads/workQueue/program/demand";
-import { parseQueue } from "../../../../workloads/workQueue/program/records";
 import { createWorkerId } from "../../../../workloads/workQueue/program/workers";
 import { WorkerTracker } from "../../../../workloads/workQueue/program/workerTracker";
-import { createConfig, SAME, toManager } from "./samples";
+import { createConfig, SAME, parseQueue, toManager } from "./samples";
 
 const backlog = (blocked: unknown, project = "mc"): Backlog => ({
     project,

@@ -1,15 +1,10 @@
 /** Reads Work Queue's records, and derives how many workers are needed. */
+import { parseTasks } from "../../../../workloads/workQueue/program/answers";
 import { computeDemand, missingWorkers, type ProjectTasks } from "../../../../workloads/workQueue/program/demand";
-import {
-    groupQueue,
-    parseManagers,
-    parseQueue,
-    parseQueueStatus,
-    parseTaskStatus,
-} from "../../../../workloads/workQueue/program/records";
+import { groupQueue, parseManagers, groupTasks } from "../../../../workloads/workQueue/program/records";
 import { type Size, sizeFor, type TaskSize, tasksPerWorker } from "../../../../workloads/workQueue/program/sizes";
 import type { Worker } from "../../../../workloads/workQueue/program/workers";
-import { MAKEFLOW, MIXED, MIXED_TASKS, SAME, SILENT } from "./samples";
+import { MAKEFLOW, MIXED, MIXED_TASKS, SAME, SILENT, parseQueue } from "./samples";
 
 const size = (name: string, cores: number, memMiB: number, gpus = 0): Size => ({
     name,
@@ -60,7 +55,7 @@ describe("records", () => {
         expect(parseManagers([older, SAME], /./).map(({ queue }) => queue.waiting)).toEqual([4]);
     });
     test("contain a queue's numbers", () => {
-        expect(parseQueueStatus([SAME])).toEqual({
+        expect(parseQueue(SAME)).toEqual({
             waiting: 4,
             onWorkers: 2,
             workersConnected: 1,
@@ -69,7 +64,6 @@ describe("records", () => {
             total: { cores: 6, memMiB: 384, diskMiB: 384, gpus: 0 },
             categories: [],
         });
-        expect(parseQueueStatus([])).toBeUndefined();
         expect(parseQueue({ tasks_waiting: -3, tasks_on_workers: "x", cores_total: NaN })).toMatchObject({
             waiting: 0,
             onWorkers: 0,
@@ -86,7 +80,9 @@ describe("records", () => {
         expect(groupQueue(parseQueue({}))).toEqual({ groups: [], exact: true });
     });
     test("of tasks are grouped by size", () => {
-        expect(parseTaskStatus([...MIXED_TASKS, { state: "DONE", cores: 1 }, { state: "WAITING_RETRIEVAL" }])).toEqual([
+        expect(
+            groupTasks(parseTasks([...MIXED_TASKS, { state: "DONE", cores: 1 }, { state: "WAITING_RETRIEVAL" }])),
+        ).toEqual([
             { size: { cores: 1, memMiB: 64, diskMiB: 64 }, count: 2 },
             { size: { cores: 4, memMiB: 2048, diskMiB: 64, gpus: 1 }, count: 1 },
             { size: { cores: 2, memMiB: 64, diskMiB: 64 }, count: 1 },

@@ -2,11 +2,10 @@
 import fc from "fast-check";
 import type { Offer } from "../../../../clients/scheduler";
 import { campaignProjectName } from "../../../../workloads/campaigns/plan";
-import { parseQueue } from "../../../../workloads/workQueue/program/records";
 import { createWorkerId } from "../../../../workloads/workQueue/program/workers";
 import { WorkerTracker } from "../../../../workloads/workQueue/program/workerTracker";
 import { countRuns } from "../../../support/searches";
-import { createConfig, SAME, toManager } from "./samples";
+import { createConfig, SAME, parseQueue, toManager } from "./samples";
 
 const sizes = [1, 4].map((cores) => ({ name: `c${cores}`, cores, memMiB: 100, diskMiB: 100 }));
 const usual = {

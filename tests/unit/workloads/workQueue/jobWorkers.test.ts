@@ -1,10 +1,9 @@
 /** The workers of campaigns: how many, how large, and with which /tmp. */
-import { parseQueue } from "../../../../workloads/workQueue/program/records";
 import { sizeOfJob } from "../../../../workloads/workQueue/program/sizes";
 import { describeWorkerTask } from "../../../../workloads/workQueue/program/task";
 import { createWorkerId } from "../../../../workloads/workQueue/program/workers";
 import { WorkerTracker } from "../../../../workloads/workQueue/program/workerTracker";
-import { createConfig, SAME, toManager } from "./samples";
+import { createConfig, SAME, parseQueue, toManager } from "./samples";
 
 const SIZE = sizeOfJob({ cores: 2, memMiB: 700, diskMiB: 900, gpus: 0 }, []);
 const manager = toManager(SAME);

@@ -1,3 +1,4 @@
+import { parseTasks } from "../../../../workloads/workQueue/program/answers";
 import { indexWork, JobLedger } from "../../../../workloads/workQueue/program/jobs";
 
 /** Five of these jobs share a worker. */
@@ -16,14 +17,17 @@ const running = (taskid: number, beganSec: number, port = 1) => ({
 
 test("a job that waits or starts again has lost its part of the worker's CPUs, and a finished one has not", () => {
     const ledger = new JobLedger(SIZES);
-    ledger.update([running(1, 900), running(2, 990), running(3, 500), running(4, 500)], 0);
-    ledger.update([{ taskid: 1, state: "WAITING" }, running(2, 999), running(3, 500)], 15_000);
+    ledger.update(parseTasks([running(1, 900), running(2, 990), running(3, 500), running(4, 500)]), 0);
+    ledger.update(parseTasks([{ taskid: 1, state: "WAITING" }, running(2, 999), running(3, 500)]), 15_000);
     expect(ledger.lostCoreSec).toBe(2 * (100 + 10));
 });
 
 test("the work of each worker is found by its host's name or address", () => {
     const ledger = new JobLedger(SIZES);
-    ledger.update([running(1, 999), running(2, 990, 2), running(3, 900, 2), { ...running(4, 1), tag: "withdrawn" }], 0);
+    ledger.update(
+        parseTasks([running(1, 999), running(2, 990, 2), running(3, 900, 2), { ...running(4, 1), tag: "withdrawn" }]),
+        0,
+    );
     const findWork = indexWork(ledger.running ?? [], 0);
     expect([findWork("node1", undefined), findWork("other", "10.0.0.1"), findWork("node2", "10.0.0.2")]).toEqual([
         [220, 2],

@@ -1,5 +1,6 @@
 /** Answers of real CCTools, shortened: of Debian's 9.9-2 unless another version is named. */
-import { type Manager, parseManagers } from "../../../../workloads/workQueue/program/records";
+import { statusSchema } from "../../../../workloads/workQueue/program/answers";
+import { type Manager, parseManagers, type Queue, toQueue } from "../../../../workloads/workQueue/program/records";
 import { type Config, readConfig } from "../../../../workloads/workQueue/program/settings";
 
 export const MINIMUM = {
@@ -13,6 +14,8 @@ export const MINIMUM = {
 export const createConfig = (settings: object = {}): Config => readConfig(JSON.stringify({ ...MINIMUM, ...settings }));
 
 export const toManager = (record: object): Manager => parseManagers([record], /./)[0] as Manager;
+
+export const parseQueue = (status: object): Queue => toQueue(statusSchema.parse(status));
 
 export const category = (name: string, waiting: number, more: object = {}): object => ({
     max_allocation_count: waiting,

@@ -4,11 +4,10 @@ import { markOfHost } from "../../../../programs/service/managerMark";
 import { REFUSE_SEC } from "../../../../programs/service/placing";
 import type { Backlog } from "../../../../workloads/workQueue/program/demand";
 import { type MissingWorkers, placeWorkers } from "../../../../workloads/workQueue/program/placing";
-import { parseQueue } from "../../../../workloads/workQueue/program/records";
 import type { Size } from "../../../../workloads/workQueue/program/sizes";
 import { createWorkerId, parseWorkerId } from "../../../../workloads/workQueue/program/workers";
 import { WorkerTracker } from "../../../../workloads/workQueue/program/workerTracker";
-import { createConfig, SAME, toManager } from "./samples";
+import { createConfig, SAME, parseQueue, toManager } from "./samples";
 
 const size = (name: string, cores: number, gpus = 0): Size => ({
     name,
