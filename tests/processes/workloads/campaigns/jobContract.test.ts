@@ -80,6 +80,9 @@ installations.forEach((installation, index) =>
             const single = HABITS.filter((_, at) => at % installations.length === index).flatMap((habit) =>
                 fc.sample(generateJobs(true, [habit], "only"), 1),
             );
+            // These show a fault only if two jobs have them.
+            const sharing = HABITS.filter((habit) => /\/tmp|~/.test(habit));
+            single.push(...sharing.flatMap((habit) => fc.sample(generateJobs(true, [habit], "only"), 2)));
             const numRuns = Math.min(400, countRuns(12));
             const jobs = [...single, ...fc.sample(generateJobs(true, HABITS), { numRuns, seed: seed + index })];
             const cases = jobs.map((job, at) => `${at + 1}) ${job.command};;\n`);
