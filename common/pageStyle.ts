@@ -38,14 +38,22 @@ a { color: var(--lead); } p { margin: .2rem 0; }
 .pages { display: flex; flex-wrap: wrap; gap: .2rem 1.1rem; list-style: none; margin: 0; padding: 0; }
 pre { background: var(--card); border: 1px solid var(--line); border-radius: .4rem; padding: .5rem .7rem; margin: .3rem 0 1rem; font-size: .85rem; white-space: pre-wrap; overflow-wrap: anywhere; }
 nav.site { margin: 0 0 1rem; padding-bottom: .6rem; border-bottom: 1px solid var(--line); } nav.site a { padding: .1rem 0; }
-form { display: inline; } button { font: inherit; } progress { width: 100%; } figure { margin: 0; max-width: 50rem; } .good { color: var(--ok); font-weight: 600; }
+button, input { font: inherit; min-height: 2.2rem; max-width: 100%; } button { padding: 0 .9rem; } summary { cursor: pointer; } td button { min-height: 1.7rem; }
+.actions { display: flex; flex-wrap: wrap; align-items: baseline; gap: .6rem 1.2rem; margin: .8rem 0; } td .actions { margin: 0; }
+.ask summary { color: var(--bad); padding: .2rem 0; white-space: nowrap; } .ask[open] { flex-basis: 100%; }
+.choice { border: 1px solid var(--line); border-radius: .4rem; background: var(--card); padding: .6rem .8rem; width: min(34rem, 100%); min-width: 15rem; } .ask .choice { border-color: var(--bad); }
+.choice label, .choice input { display: block; width: 100%; } .choice label { margin: .4rem 0 .6rem; } .decisions { display: grid; gap: 1.6rem; }
+.sides { display: grid; gap: 0 2rem; align-items: start; } .sides > * { min-width: 0; } @media (min-width: 60rem) { .sides { grid-template-columns: 3fr 2fr; } }
+progress { width: 100%; } figure { margin: 1rem 0; } figure > svg { max-width: 32rem; } img { max-width: 100%; background: #fff; } .good { color: var(--ok); font-weight: 600; }
 nav { display: flex; flex-wrap: wrap; align-items: baseline; gap: .2rem 1.1rem; margin-top: .4rem; } .reason { margin: 1rem 0; } main { overflow-wrap: break-word; }
-.scroll { overflow-x: auto; }
+main > section > h3 { margin-top: .7rem; } .scroll { overflow-x: auto; } .long { display: block; min-width: 14rem; }
 table { border-collapse: collapse; width: 100%; font-size: .88rem; }
 th, td { text-align: left; vertical-align: top; padding: .3rem .9rem .3rem 0; border-top: 1px solid var(--line); }
 thead th { border: 0; color: var(--soft); font-weight: 600; } tbody th, .short { white-space: nowrap; } td .bar { width: 7rem; }
 @media (max-width: 36rem) { tbody th { white-space: normal; } [aria-label=work] tr { display: flex; flex-wrap: wrap; border-top: 1px solid var(--line); }
   [aria-label=work] thead { display: none; } [aria-label=work] tr > * { border: 0; } [aria-label=work] td:last-child { width: 100%; padding-top: 0; } }
+@media (max-width: 36rem) { thead:has(th:nth-child(5)) th, tr:has(> td:first-child + td + td + td + td) > td { white-space: nowrap; }
+  .long, .choice { white-space: normal; } td .long { min-width: 16rem; } td .actions:not(:has([open])) { flex-wrap: nowrap; } }
 tr:target { outline: 2px solid var(--lead); }
 #notice { position: sticky; top: 0; z-index: 1; margin: 0; background: var(--restBack); color: var(--rest); font-weight: 600; }
 #notice:not(:empty) { border: 1px solid var(--rest); border-radius: .4rem; padding: .5rem 1rem; margin: .6rem 0; }

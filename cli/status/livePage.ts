@@ -2,7 +2,7 @@
 import { html } from "../../common/html";
 import { renderDocument } from "../../common/pageShell";
 import type { SiteStatus } from "../../operations/observe/status/model";
-import { renderBody } from "../../operations/observe/view/liveBody";
+import { renderBody } from "../../common/liveBody";
 import type { DetailPage } from "./details";
 import { renderHeader, renderMain, titleOf } from "./page";
 

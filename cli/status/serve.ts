@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { privateFolder } from "../../clients/ssh/privateFolder";
 import { firstLine, isUsageError, UsageError } from "../../common/errors";
 import type { SiteStatus } from "../../operations/observe/status/model";
-import { securityHeaders } from "../../operations/observe/view/liveBody";
+import { securityHeaders } from "../../common/liveBody";
 import { answer, createRoutes, HTML, readQuery, refuse, type Routes } from "../../programs/service/routes";
 import type { DetailReader } from "./details";
 import { renderDetailPage, renderLivePage } from "./livePage";

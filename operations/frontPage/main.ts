@@ -4,7 +4,7 @@ import type { FrontPageFile } from "../../programs/pages/settings";
 import { startPage } from "../../programs/pages/server";
 import { tryReadJson } from "../../programs/service/files";
 import { exitWith, logLine, messageOf } from "../../programs/service/process";
-import { securityHeaders } from "../observe/view/liveBody";
+import { securityHeaders } from "../../common/liveBody";
 import { Collector } from "./collector";
 import { frontPageRoutes } from "./server";
 import { connectSources } from "./sources";

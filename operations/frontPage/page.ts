@@ -1,5 +1,6 @@
 /** The front page in HTML. */
 import { html, type Html } from "../../common/html";
+import { renderBody } from "../../common/liveBody";
 import { renderDocument } from "../../common/pageShell";
 import { formatCount } from "../../common/wording";
 import { renderNavigation } from "../../programs/pages/navigation";
@@ -7,7 +8,6 @@ import { renderReleases } from "../../programs/pages/releases";
 import { linkToUrl } from "../../programs/service/html";
 import { formatTime } from "../observe/amounts";
 import { formatProblem, type Problem } from "../observe/problem";
-import { renderBody } from "../observe/view/liveBody";
 import { renderRoles } from "../observe/view/roles";
 import { renderWork } from "../observe/view/work";
 import type { Overview } from "./collector";

@@ -1,8 +1,8 @@
-/** Who has asked for which action. The page shows the latest ones. */
+/** The actions that have had an effect, and who asked for them. The page shows the latest ones. */
 import { messageOf } from "../service/process";
 import type { Html } from "../../common/html";
 import { tryReadJson, writeText } from "../service/files";
-import { formatSection } from "../service/html";
+import { formatLong, formatSection } from "../service/html";
 
 export interface RecordedRequest {
     /** ISO 8601. */
@@ -10,7 +10,7 @@ export interface RecordedRequest {
     readonly by: string;
     /** With its subject, e.g. "retry job-000007". */
     readonly action: string;
-    readonly reason?: string;
+    readonly reason?: string | undefined;
 }
 
 const MAX_KEPT = 1000;
@@ -47,7 +47,7 @@ export function formatRequests(requests: readonly RecordedRequest[] = []): Html 
     const rows = requests.map(({ at, by, action, reason }) => [
         at.slice(0, 19).replace("T", " "),
         by,
-        reason === undefined || reason === "" ? action : `${action}: ${reason}`,
+        formatLong(reason === undefined || reason === "" ? action : `${action}: ${reason}`),
     ]);
     return formatSection("Latest actions", ["time (UTC)", "by", "action"], rows);
 }

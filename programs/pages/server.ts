@@ -3,6 +3,7 @@ import type { MiddlewareHandler, Next } from "hono";
 import { X509Certificate } from "node:crypto";
 import type { Server } from "node:http";
 import { TLSSocket } from "node:tls";
+import { contentSecurityPolicy } from "../../common/liveBody";
 import { type HttpOptions, startHttpServer } from "../service/httpServer";
 import { type HttpContext, type HttpEnv, refuse, type Routes, say } from "../service/routes";
 import { hasToken, readLogin } from "../service/token";
@@ -14,11 +15,7 @@ export interface PageOptions extends Omit<HttpOptions, "guard" | "readTls"> {
     readonly tokenFile?: () => string | undefined;
 }
 
-/** No page runs a script or loads anything, so nothing that a job has written into one can act. */
-const HEADERS = {
-    "Content-Security-Policy":
-        "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'",
-};
+const HEADERS = { "Content-Security-Policy": contentSecurityPolicy };
 const EVERYBODY = "*";
 
 /** Node.js reads headers as Latin-1. */

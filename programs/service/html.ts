@@ -1,6 +1,7 @@
 /** Status pages in HTML. */
 import { encodeUrlPath } from "../../common/formats/url";
 import { html, type Html, type HtmlContent, joinHtml } from "../../common/html";
+import { renderBody } from "../../common/liveBody";
 import { renderDocument, renderTable } from "../../common/pageShell";
 import { renderNavigation } from "../pages/navigation";
 import { toLink } from "../pages/pageFiles";
@@ -11,6 +12,9 @@ export const linkTo = (path: string, text: string): Html => html`<a href="${enco
 /** @param url from another program. Anything but a web address gives plain text. */
 export const linkToUrl = (url: string | undefined, text: HtmlContent): Html =>
     url !== undefined && /^https?:\/\//.test(url) ? html`<a href="${toLink(url)}">${text}</a>` : html`${text}`;
+
+/** For a sentence in a table, which a narrow screen would otherwise break after every word. */
+export const formatLong = (text: string): Html => (text === "" ? html`` : html`<span class="long">${text}</span>`);
 
 type Rows = readonly (readonly HtmlContent[])[];
 
@@ -26,12 +30,9 @@ export const formatSection = (title: string, head: readonly string[], rows: Rows
 export const formatTroubles = (troubles: readonly string[]): Html =>
     joinHtml(troubles.map((text) => html`<p class="trouble">${text}</p>`));
 
-/** @param refresh seconds after which the browser reloads the page, or `SECONDS; url=TARGET`. @default never */
-export function formatPage(title: string, body: Html, refresh?: number | string): string {
-    const head = refresh === undefined ? "" : html`\n<meta http-equiv="refresh" content="${refresh}">`;
-    return renderDocument(
-        title,
-        html`<body>\n<header>${renderNavigation()}</header>\n<main>${body}</main>\n</body>`,
-        head,
-    );
-}
+/**
+ * @param refreshSec how often the page updates itself. @default never
+ * @param head more elements for the page's head
+ */
+export const formatPage = (title: string, body: Html, refreshSec = 0, head: HtmlContent = ""): string =>
+    renderDocument(title, renderBody(renderNavigation(), "", body, refreshSec), head);

@@ -8,8 +8,9 @@ import { html, type Html } from "../../common/html";
 import { createPages } from "../../operations/autoscale/pages";
 import { codeBlock, foldBlock, listItem, strong, tableBlock } from "../../operations/report/pageBlocks";
 import { renderHtml } from "../../operations/report/renderHtml";
+import { formatDecisionPage } from "../../workloads/builds/program/chain/decisionPage";
 import { formatRunPage, formatStorePage } from "../../workloads/builds/program/report";
-import { formatCampaignPage } from "../../workloads/campaigns/program/page";
+import { formatCampaignPage, formatComparisonPage } from "../../workloads/campaigns/program/page";
 import { formatWorkQueuePage } from "../../workloads/workQueue/program/report";
 import { bigSite } from "../unit/cli/status/samples";
 
@@ -47,6 +48,13 @@ const run = {
     variables: ["V"],
 };
 const stages = [{ name: "s", total: 1, ends: [1] }];
+const comparison = {
+    files: [
+        { name: "t", bytes: 1, text: "t" },
+        { name: "i", bytes: 1, image: "i" },
+    ],
+    more: 0,
+};
 
 const pages = {
     status: withSample(renderPage, status),
@@ -86,7 +94,7 @@ const pages = {
         avoided: [{ host: "h", until: "u", reason: "r" }],
     }),
     store: withSample(formatStorePage, {
-        runs: [run],
+        ...{ runs: [run], releases: [], tags: [], failedTags: [], problems: [] },
         mirror: [{ name: "m", trouble: "t" }],
         checks: [{ build: "b", pull: { commit: "c", author: "a" }, state: "s", run: "r", reason: "r" }],
         troubles,
@@ -98,6 +106,17 @@ const pages = {
         failures: [{ cause: "c", count: 1, failed: 1, tasks: ["t"], hosts: ["h"] }],
         summary: { stages, wallSec: 1, hosts: {}, results: [], failures: [{ task: "t", log: "l", lastLines: "l" }] },
     }),
+    decision: withSample(
+        ({ published, comparison }: Record<"published" | "comparison", never>) =>
+            formatDecisionPage({
+                published,
+                actions: ["withdraw"],
+                state: "s",
+                comparisons: new Map([["v", comparison]]),
+            }),
+        { published: { run: "r", version: "v", standing: "s", verdicts: { v: { state: "s" } } }, comparison },
+    ),
+    comparison: withSample((data) => formatComparisonPage({ name: "c", kind: "k" } as never, data), comparison),
     report: withSample((text: string) => {
         const fold = foldBlock(text, [
             listItem(strong(text)),

@@ -12,6 +12,7 @@ const statusSchema = z.object({
     troubles: texts,
     warnings: texts,
     isWaiting: z.boolean().optional(),
+    idle: z.object({ lastGood: z.string().optional() }).optional(),
     needsNewRun: z.boolean().optional(),
     release: z.object({ run: z.string(), version: z.string() }).optional(),
     running: z.array(z.object({ task: z.string() })),
@@ -26,11 +27,15 @@ const statusSchema = z.object({
 
 export type CampaignStatus = z.output<typeof statusSchema>;
 
-export function summarizeCampaign({ state, tasks, release, troubles, warnings, isWaiting }: CampaignStatus): WorkState {
+export function summarizeCampaign(status: CampaignStatus): WorkState {
+    const { state, idle, tasks, release, troubles, warnings, isWaiting } = status;
+    if (idle !== undefined)
+        return { state: "ok", text: idle.lastGood ? `idle; the last good version is ${idle.lastGood}` : "idle" };
     const { done, total, failed } = tasks;
-    const [note] = [...troubles, ...warnings];
+    // Only a trouble can be the reason for the state.
+    const [note = ""] = [...troubles.map((text) => `: ${text}`), ...warnings.map((text) => `; warning: ${text}`)];
     const counts = `${state}${release ? ` with ${release.version}` : ""}, ${done} of ${total} tasks done${failed > 0 ? `, ${failed} failed` : ""}`;
-    const details = { text: note === undefined ? counts : `${counts}: ${note}`, progress: { used: done, total } };
+    const details = { text: `${counts}${note}`, progress: { used: done, total } };
     if (state === "failed" || (troubles.length > 0 && isWaiting !== true)) return { state: "failing", ...details };
     return { state: state === "passed" || state === "cancelled" ? "ok" : "busy", ...details };
 }

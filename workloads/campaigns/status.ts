@@ -29,7 +29,7 @@ function findFix(status: CampaignStatus, { kind, name, member }: CampaignPlan): 
         return `if the difference is intended, run \`pulumi-mesos build ${release.run.split(".")[0]} --accept ${release.run}\`; otherwise, use --withdraw`;
     if (status.needsNewRun === true)
         return `\`${run} --new-run\` starts a run with the present files, inputs and workers`;
-    if (differs || state === "passed") return undefined;
+    if (differs || state === "passed" || status.idle !== undefined) return undefined;
     const isPausedByFailures = state === "paused" && failures.length > 0 && troubles.length > 0;
     if (state === "failed" || isPausedByFailures || tasks.failed > 0)
         return `remove the cause, then retry with \`${run}\`; if you edit its files or settings, run \`pulumi-mesos up\` instead`;

@@ -35,28 +35,47 @@ export function testPeople(model: Model): void {
     beforeAll(() => void (ada = new Person("ada")));
     afterAll(() => ada.leave());
 
+    test("a release manager goes from the report to the comparison, and a user finds the commands", async () => {
+        await ada.open("validation-physics", `/runs/${(await findRun("v3")).run}/`);
+        await ada.use("a[href$='/decide']");
+        await ada.sees("Decide on O2 v3-1", "highest energy: 990, reference: 900", "accept");
+        await ada.open("delivery-public");
+        await ada.sees(
+            "O2 v2-1",
+            "/latest/env.sh",
+            `baseurl=https://delivery-public.${PAGES_DOMAIN}/files/rpm/`,
+            "not for use",
+        );
+    });
+
+    test("the production's page updates in place", async () => {
+        await ada.open(PRODUCTION);
+        await ada.seesUpdateInPlace();
+    });
+
     test("a member retries a job and withdraws a release, and the pages name them", async () => {
         await ada.open(PRODUCTION);
-        await ada.use("form[action^='retry?task='] button");
-        await ada.sees("Latest actions", "ada@example.org\tretry job-");
+        await ada.confirm("retry?task=", "it seems to hang");
+        await ada.sees("Latest actions", "ada@example.org\t", "retry job-", "it seems to hang");
 
         const { run: name } = await findRun("v2");
         await ada.open("builds", `/results/${name}/`);
         await ada.use("a[href$='/decide']");
-        await ada.use("input[name=reason]", "wrong calibration");
-        await ada.use("button[formaction=withdraw]");
+        await ada.confirm("withdraw?", "wrong calibration");
         await ada.sees("is withdrawn");
         await ada.open("builds", `/results/${name}/`);
         await ada.sees("Withdrawn by ada@example.org", "wrong calibration");
         await ada.open("builds");
-        await ada.sees(`ada@example.org\twithdraw ${name}`, "the token (from ");
+        await ada.sees(`withdraw ${name}: wrong calibration`, "the token (from ");
     });
 
     test("a reader cannot act, and another group cannot read", async () => {
         await model.as("rita", async (rita) => {
             await rita.open("");
             await rita.use(`a[href='https://${PRODUCTION}.${PAGES_DOMAIN}/']`);
-            await rita.use("form[action=cancel] button");
+            await rita.sees("Tasks, files and actions are for the campaign's owners.");
+            expect(await rita.read()).not.toContain("cancel…");
+            await rita.use("a[href='tasks?state=running']");
             await rita.sees("You are logged in as rita@example.org. Only members of these groups may do this");
         });
         await model.as("otto", async (otto) => {
@@ -69,8 +88,8 @@ export function testPeople(model: Model): void {
 
     test("a member cancels the production", async () => {
         await ada.open(PRODUCTION);
-        await ada.use("form[action=cancel] button");
-        await ada.sees("ada@example.org\tcancel");
+        await ada.confirm("cancel?state=", "enough events");
+        await ada.sees("cancel: enough events");
     });
 
     test("the withdrawal reaches the users, and then the store and the delivery restart", async () => {

@@ -1,9 +1,10 @@
 /** The store's status as pages and as metrics. */
-import type { Decision, PublishedRun } from "../../../clients/releases/types";
+import type { PublishedRun, TagRecord } from "../../../clients/releases/types";
 import { groupBy } from "../../../common/groupBy";
 import { html, type Html, type HtmlContent } from "../../../common/html";
 import {
     renderDeliveries,
+    renderDelivery,
     renderStanding,
     renderState,
     renderVerdicts,
@@ -11,6 +12,7 @@ import {
 } from "../../../programs/pages/releases";
 import { formatRequests } from "../../../programs/pages/requestLog";
 import {
+    formatLong,
     formatPage,
     formatSection,
     formatTable,
@@ -19,6 +21,7 @@ import {
     linkToUrl,
 } from "../../../programs/service/html";
 import { createMetric, formatMetrics, type Metric } from "../../../programs/service/prometheus";
+import { formatDecision, formatTagForms } from "./chain/decisionPage";
 import { CHECK_STATES } from "./checks/queue";
 import type { LauncherStatus } from "./launcher/storeLauncher";
 import { findFailure, formatTags, listObjections } from "./outcomes";
@@ -32,10 +35,13 @@ const REFRESH_SEC = 10;
 const formatTime = (time: number | undefined): string =>
     time === undefined ? "" : new Date(time).toISOString().replace("T", " ").slice(0, 19);
 
+const keepWhole = (content: HtmlContent): Html => html`<span class="short">${content}</span>`;
+const linkToRun = (run: string): Html => keepWhole(linkTo(`/results/${run}/`, run));
+
 const RUN_COLUMNS = [
-    "run",
     "version",
     "state",
+    "run",
     "verdict",
     "delivery",
     "packages",
@@ -48,16 +54,16 @@ const RUN_COLUMNS = [
 function listRunCells(run: RunRecord, published: PublishedRun | undefined): HtmlContent[] {
     const state = run.state === "running" ? `running: ${run.stage}` : renderState(run.state);
     return [
-        linkTo(`/results/${run.run}/`, run.run),
         renderVersion(published?.version ?? formatTags(run)),
-        published ? html`${state}, ${renderStanding(published)}` : state,
-        published ? renderVerdicts(published) : "",
-        published ? renderDeliveries(published) : "",
+        published && run.state === "published" ? renderStanding(published) : state,
+        linkToRun(run.run),
+        published ? keepWhole(renderVerdicts(published)) : "",
+        published ? keepWhole(renderDeliveries(published)) : "",
         run.packages.length === 0 ? "" : formatPackageCounts(run),
         run.host,
         formatTime(run.startedAt),
         run.endedAt === undefined ? "" : Math.round((run.endedAt - run.startedAt) / 1000),
-        run.message.split("\n")[0] ?? "",
+        formatLong(run.message.split("\n")[0] ?? ""),
     ];
 }
 
@@ -90,7 +96,12 @@ export function formatStorePage(status: StoreStatus): string {
         run === undefined ? "queued" : linkTo(`/results/${run}/`, "being built"),
         attempts,
     ]);
-    const failedRows = failedTags.map(({ build, tag, run }) => [tag, build, linkTo(`/results/${run}/`, "failed"), ""]);
+    const failedRows = failedTags.map(({ build, tag, run }) => [
+        tag,
+        build,
+        linkTo(`/results/${run}/`, "failed: retry or dismiss it"),
+        "",
+    ]);
     const recorded = new Set(runs.map(({ run }) => run));
     const otherRows = releases
         .filter(({ run }) => !recorded.has(run))
@@ -121,32 +132,42 @@ ${formatSection("Published runs without logs", ["run", "version", "state", "verd
     );
 }
 
-function formatDecision({ kind, by, at, reason }: Decision): Html {
-    return html`<p>${kind === "accept" ? "Accepted" : "Withdrawn"} by ${by} at ${formatTime(at)} UTC${reason === "" ? "." : `: ${reason}`}</p>`;
-}
-
 function formatChain(published: PublishedRun): Html {
     const { run, version, standing, decision, verdicts, deliveries } = published;
     const verdictRows = Object.entries(verdicts).map(([name, { state, url, reference, text = "" }]) => [
         linkToUrl(url, name),
         renderState(state),
-        reference === undefined ? "" : linkTo(`/results/${reference}/`, reference),
-        text,
+        reference === undefined ? "" : linkToRun(reference),
+        formatLong(text),
     ]);
     const deliveryRows = deliveries.map(({ delivery, url, format, state, detail }) => [
         linkToUrl(url, delivery),
         format,
-        renderState(state),
-        detail,
+        renderDelivery(state, standing),
+        state === "delivered" && standing !== "released" ? "" : formatLong(detail),
     ]);
     return html`<p><a href="#packages">${version}</a>: ${renderStanding(published)}. ${standing === "withdrawn" ? "" : linkTo(`/releases/${run}/decide`, "Decide on it")}</p>${decision ? formatDecision(decision) : ""}
 ${formatSection("Verdicts", ["validation", "verdict", "compared with", "reason"], verdictRows)}${formatSection("Deliveries", ["delivery", "format", "state", "place or reason"], deliveryRows)}`;
 }
 
+/** A tag whose last run has failed. It is open unless it is withdrawn, queued or built by now. */
+export type FailedTag = TagRecord & { readonly isOpen: boolean };
+
+function formatFailedTag({ build, run }: RunRecord, { tag, withdrawal, isOpen }: FailedTag): Html {
+    if (withdrawal !== undefined) return html`<p>The tag ${tag} is dismissed.</p>${formatDecision(withdrawal)}`;
+    return isOpen ? formatTagForms({ build, tag, run }) : html`<p>The tag ${tag} was queued again.</p>`;
+}
+
 /** @param files paths below the run's folder */
-export function formatRunPage(run: RunRecord, files: readonly string[], published?: PublishedRun): string {
-    const title = `${run.run}: ${run.state}`;
-    const times = `from ${formatTime(run.startedAt)} to ${formatTime(run.endedAt)} UTC`;
+export function formatRunPage(
+    run: RunRecord,
+    files: readonly string[],
+    published?: PublishedRun,
+    failedTag?: FailedTag,
+): string {
+    const title = `${run.run}: ${published?.standing ?? run.state}`;
+    const [start, end] = [formatTime(run.startedAt), formatTime(run.endedAt)];
+    const times = end === "" ? `since ${start} UTC` : `from ${start} to ${end} UTC`;
     const recipes = run.recipes ? `, recipes ${run.recipes}` : "";
     const originOf = (name: string): string =>
         run.imported?.includes(name) === true ? "from a public store" : "built";
@@ -160,7 +181,7 @@ export function formatRunPage(run: RunRecord, files: readonly string[], publishe
         html`<h1>${title}</h1>
 <p>${run.build} for ${run.architecture} on ${run.host}, ${times}${recipes}.</p>
 ${run.message === "" ? "" : html`<pre class="trouble">${run.message}</pre>`}
-${published ? formatChain(published) : ""}${formatSection("Tags", ["package", "tag"], Object.entries(run.tags ?? {}))}
+${failedTag ? formatFailedTag(run, failedTag) : ""}${published ? formatChain(published) : ""}${formatSection("Tags", ["package", "tag"], Object.entries(run.tags ?? {}))}
 ${formatSection(
     "Variables",
     ["name"],
@@ -168,7 +189,7 @@ ${formatSection(
 )}
 <h2>Logs and results</h2><ul>${files.map((file) => html`<li>${linkTo(file, file)}</li>`)}</ul>
 <h2 id="packages">Packages</h2>${formatTable(["package", "version", "origin"], packageRows)}`,
-        run.state === "running" || published?.standing === "held" ? REFRESH_SEC : undefined,
+        REFRESH_SEC,
     );
 }
 

@@ -19,7 +19,8 @@ import { launcherRoutes } from "./launcher/requests";
 import { gitHome, servedDir } from "./mirror";
 import { abridgeStatus } from "./outcomes";
 import packScript from "./pack.sh";
-import { formatRunPage, formatStoreMetrics, formatStorePage } from "./report";
+import { type FailedTag, formatRunPage, formatStoreMetrics, formatStorePage } from "./report";
+import type { RunRecord } from "./runs";
 import type { StoreConfig } from "./settings";
 import type { Store, StoreStatus } from "./store";
 
@@ -47,6 +48,11 @@ function readStatus(c: HttpContext, store: Store): StoreStatus {
     return isReader(c, store) ? status : { ...status, runs: status.runs.map(hideOutput) };
 }
 
+function findFailedTag({ build, run }: RunRecord, { ledger, decisions }: Store): FailedTag | undefined {
+    const record = ledger.tagsOf(build).find(({ failedRun }) => failedRun === run);
+    return record && { ...record, isOpen: decisions.describeState({ build, tag: record.tag }) === run };
+}
+
 /** `/results/RUN/`, `/results/RUN/run.json` or `/results/RUN/log/FILE` */
 function answerResult(c: HttpContext, store: Store): Response | Promise<Response> {
     const [, , name = "", ...rest] = readPath(c).split("/");
@@ -57,7 +63,7 @@ function answerResult(c: HttpContext, store: Store): Response | Promise<Response
     if (!isAdmitted) return refuseReader(c);
     const folder = store.folderOf(run);
     const files = listFiles(folder).filter((entry) => entry.startsWith("log/"));
-    if (file === "") return c.html(formatRunPage(run, files, store.ledger.find(name)));
+    if (file === "") return c.html(formatRunPage(run, files, store.ledger.find(name), findFailedTag(run, store)));
     // Only listed files are sent, so no path leads out of the folder.
     return files.includes(file) ? sendFile(c, join(folder, file), PLAIN_TEXT) : c.notFound();
 }

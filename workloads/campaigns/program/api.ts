@@ -9,12 +9,14 @@
  *     GET  /runs.json                           a RunEntry for each run, the newest first
  *     GET  /runs/RUN/PATH                       the same for an earlier run, by its id or by the published run that it has validated
  *     POST /ACTION?task=TASK, /new-run          one sentence; only `retry` and `cancel` take a task, also in the body
- *     POST /ACTION?task=TASK&state=STATE        the same, but only if the task is still in that state
+ *     POST /ACTION?state=STATE&run=RUN          the same, but only if RUN is current, and the task or else the campaign is still in that state
+ *
+ * Each action takes a `reason` for the history. With its ticket, the build store reads a run's differences below `/comparisons/RUN/`.
  *
  * Errors are one sentence too: 401 for a wrong token, 404 for an unknown task or file, 409 for an action that does not apply.
  */
 import type { StageCommand } from "../../../clients/batch/runs";
-import type { TaskReport } from "../../../clients/batch/types";
+import type { Action, TaskReport } from "../../../clients/batch/types";
 import type { Verdict } from "../../../clients/releases/types";
 import type { RecordedRequest } from "../../../programs/pages/requestLog";
 import type { UsedRelease } from "./settings";
@@ -147,6 +149,12 @@ export interface Status {
     readonly release?: UsedRelease | undefined;
     /** Of a validation that follows a release, newest first. */
     readonly verdicts?: readonly RunVerdict[] | undefined;
+    /** Set while such a validation has given all its verdicts. Its `state` is then `checking`. */
+    readonly idle?: { readonly lastGood?: string | undefined } | undefined;
+    /** Where release managers decide on the run that it validates. */
+    readonly decisionUrl?: string | undefined;
+    /** Those that apply to the whole campaign at present. Versions up to 1.4 lack it. */
+    readonly actions?: readonly Action[] | undefined;
     /** The latest actions, and who asked for them. Versions up to 1.3 lack it. */
     readonly requests?: readonly RecordedRequest[] | undefined;
     /** Problems that need attention, such as tasks that cannot start, a task that seems to hang, or a pause because all tasks fail. */

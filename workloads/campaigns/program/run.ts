@@ -17,7 +17,6 @@ import {
     type ActionAnswer,
     type Hold,
     Manager,
-    type Phase,
     prepareManager,
     type Progress,
     queryRecord,
@@ -25,6 +24,7 @@ import {
 } from "./manager";
 import { toManagerSettings } from "./managerSettings";
 import { Pacer } from "./pacer";
+import { type ActionRequest, changesNothing, findChange, listActions, STATE_OF_PHASE } from "./phases";
 import { ReleaseFollower } from "./releases/follower";
 import { describeEnd, writeReport } from "./report";
 import { followsRelease, RunChooser } from "./runChoice";
@@ -36,17 +36,6 @@ import { WorkerEnds } from "./workerEnds";
 
 const INTERVAL_MS = 1000;
 const FOLLOW_SEC = 5;
-const STATE_OF_PHASE: Readonly<Record<Exclude<Phase, "ended">, State>> = {
-    held: "checking",
-    probing: "checking",
-    verifying: "checking",
-    auditing: "checking",
-    running: "running",
-    paused: "paused",
-    hopeless: "paused",
-    cancelled: "cancelled",
-    refused: "failed",
-};
 
 export interface CampaignOptions {
     /** Returns the same object until the settings change. */
@@ -121,10 +110,14 @@ export class CampaignRun {
         return campaign === latest && inputsStamp === stampInputs(latest.work) && requests === this.chooser.requests;
     }
 
+    private get isRefused(): boolean {
+        return this.crashes.isFatal || this.requirements.state === "refused";
+    }
+
     private findState(campaign: Campaign): State {
         const { session } = this;
         const progress = session?.manager.progress;
-        if (this.crashes.isFatal || this.requirements.state === "refused") return "failed";
+        if (this.isRefused) return "failed";
         if (session === undefined || progress === undefined) return "checking";
         if (progress.phase !== "ended") return STATE_OF_PHASE[progress.phase];
         // The end of a run says nothing about newer settings or inputs.
@@ -162,11 +155,16 @@ export class CampaignRun {
         const campaign = (follower && session?.campaign) ?? this.options.readCampaign();
         const { name, work, dir } = campaign;
         const state = this.findState(campaign);
-        const total = work.kind === "production" ? work.jobs : work.inputs.length;
+        const planned = work.kind === "production" ? work.jobs : work.inputs.length;
         const troubles = [...this.listOwnTroubles(), ...(progress ? listTroubles(progress, campaign) : [])];
         const { requirements } = this;
         const waits =
             requirements.state === "waiting" ? requirements.troubles.length : Number(progress?.phase === "probing");
+        const isWaiting = waits > 0 && waits === troubles.length;
+        const idle = session === undefined && isWaiting ? follower?.idle : undefined;
+        const total = idle === undefined ? planned : 0;
+        const release = campaign.assignment?.release;
+        const isJudged = work.kind === "validation" && release !== undefined;
         const remainingSec = state === "running" ? progress?.remainingSec : undefined;
         return {
             name,
@@ -178,11 +176,14 @@ export class CampaignRun {
             offersNewRun: session?.watch.hasReasonForNewRun,
             needsNewRun: this.listChanges().length > 0,
             reading: session === undefined ? this.chooser.digests.reading : undefined,
-            release: campaign.assignment?.release,
+            release,
+            idle,
+            decisionUrl: isJudged ? follower?.source.locateDecision(release.run) : undefined,
+            actions: listActions(progress, this.isRefused),
             verdicts: work.kind === "validation" ? follower?.series.listVerdicts() : undefined,
             requests: this.requests.latest,
             troubles,
-            isWaiting: waits > 0 && waits === troubles.length,
+            isWaiting,
             warnings: [
                 ...(session?.watch.warnings ?? []),
                 ...(follower?.warnings ?? []),
@@ -219,12 +220,18 @@ export class CampaignRun {
         };
     }
 
-    /** @param sender for the log */
-    public async act(action: Action | typeof NEW_RUN, target: Target, sender: string): Promise<ActionAnswer> {
-        const text = target.task === undefined ? action : `${action} ${target.task}`;
-        this.options.log(`requested: ${text}, by ${sender}`);
-        const answer = await this.carryOut(action, target);
-        if (answer.status === 200) this.requests.add({ by: sender, action: text });
+    public async act(action: Action | typeof NEW_RUN, request: ActionRequest): Promise<ActionAnswer> {
+        const { task, state, by, reason } = request;
+        const text = task === undefined ? action : `${action} ${task}`;
+        this.options.log(`requested: ${text}, by ${by}`);
+        const change = findChange(request, this.status());
+        if (change !== undefined) return { status: 409, text: `${change} Nothing was changed.` };
+        const isRepeated =
+            task === undefined &&
+            action !== NEW_RUN &&
+            changesNothing(action, this.session?.manager.progress, this.isRefused);
+        const answer = await this.carryOut(action, task === undefined ? {} : { task, state });
+        if (answer.status === 200 && !isRepeated) this.requests.add({ by, action: text, reason });
         return answer;
     }
 

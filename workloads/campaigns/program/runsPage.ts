@@ -4,16 +4,18 @@ import { html, type Html, type HtmlContent, joinHtml } from "../../../common/htm
 import { formatPage, formatSection, formatTable, linkTo } from "../../../programs/service/html";
 import type { Origin, Status } from "./api";
 
+const REFRESH_SEC = 10;
+
 const formatTime = (time: string): string => `${time.slice(0, 16).replace("T", " ")} UTC`;
 
 const formatCommands = (commands: readonly StageCommand[]): Html =>
-    html`${commands.map(({ stage, command }) => html`<div>${stage}: <code>${command}</code></div>`)}`;
+    html`${commands.map(({ stage, command }) => html`<div class="long">${stage}: <code>${command}</code></div>`)}`;
 
 export function formatOrigin(origin: Origin): Html {
     const { began, commands, files, inputCount, image = "none", variables, volumes, firstRecorded } = origin;
     const rows: HtmlContent[][] = [
         ["began", formatTime(began)],
-        ["commands", commands === undefined ? linkTo("/runs/", "shown with the token") : formatCommands(commands)],
+        ["commands", commands === undefined ? linkTo("/runs/", "shown to the owners") : formatCommands(commands)],
         ...files.map(({ path, sha256 }) => ["file", `${path} (SHA-256 ${sha256.slice(0, 12)}…)`]),
         ...(inputCount === 0 ? [] : [["inputs", linkTo("inputs.txt", String(inputCount))]]),
         ["image", image],
@@ -44,5 +46,5 @@ export function formatRunsPage({ name, kind }: Status, runs: readonly RunEntry[]
     ]);
     const body = html`<h1>${kind} ${name}</h1><nav aria-label="runs"><a href="..">overview</a></nav>
 ${formatTable(["run", "state", "began", "commands", "release and image", "files"], rows, "Runs")}`;
-    return formatPage(`${name}: runs`, body);
+    return formatPage(`${name}: runs`, body, REFRESH_SEC);
 }

@@ -5,9 +5,12 @@ import type { Server } from "node:http";
 import { join } from "node:path";
 import { NEW_RUN } from "../../../clients/batch/runs";
 import { type Action, ACTIONS, TASK_STATES, type TaskList } from "../../../clients/batch/types";
+import { comparisonPath } from "../../../clients/releases/comparison";
+import { isTicket } from "../../../clients/releases/signature";
+import { answerOutcome, isBrowser } from "../../../programs/pages/actions";
+import { toLink } from "../../../programs/pages/pageFiles";
 import { startPage } from "../../../programs/pages/server";
 import {
-    answer,
     createRoutes,
     HTML,
     type HttpContext,
@@ -20,10 +23,12 @@ import {
 } from "../../../programs/service/routes";
 import { sendFile } from "../../../programs/service/sendFile";
 import { answerJson, statusRoutes } from "../../../programs/service/statusServer";
-import { describeSender, isOwner } from "../../../programs/service/token";
+import { describeSender, isOwner, toLine } from "../../../programs/service/token";
+import { STATES } from "./api";
+import { listDifferences, readComparison, readTextHead } from "./comparison";
 import { listUsedInputs } from "./folder";
 import { formatCampaignMetrics } from "./metrics";
-import { formatAnswerPage, formatCampaignPage, formatTasksPage } from "./page";
+import { formatCampaignPage, formatComparisonPage, formatTasksPage, type Viewer } from "./page";
 import type { CampaignRun } from "./run";
 import { RUN_RECORD } from "./runRecord";
 import { formatRunsPage } from "./runsPage";
@@ -34,6 +39,9 @@ const SERVED_FILE = /^\/(?:(?:results|failed)\/\w[\w.+-]*|results\.sha256|summar
 /** Begins the fixed names of a merge's results, which are links to those of its last task. */
 const MERGED = "/results/merged.";
 const TASK_ID = /^[a-z][a-z\d-]*$/;
+const MAX_REASON_CHARS = 1000;
+/** A browser shows a text up to this size, and downloads a larger one. */
+const MAX_SHOWN_BYTES = 1024 * 1024;
 
 const HEADERS = {
     // Not a cookie, which browsers would also send to the other ports of the host.
@@ -41,18 +49,26 @@ const HEADERS = {
     "Cache-Control": "no-store",
 };
 
+/** A stored report has the style of the version that wrote it, and no script. */
+const REPORT_POLICY = "default-src 'none'; style-src 'unsafe-inline'; form-action 'none'; frame-ancestors 'none'";
+
 const NO_SUCH_FILE = "There is no such file.";
 const NO_SUCH_TASK = "The campaign has no such task.";
 const NO_SUCH_STATE = `The state must be one of ${TASK_STATES.join(", ")}.`;
 
 async function answerAction(c: HttpContext, run: CampaignRun, action: Action | typeof NEW_RUN): Promise<Response> {
-    const { task, state } = await readParameters(c, action === "retry" || action === "cancel" ? ["task", "state"] : []);
+    const takesTask = action === "retry" || action === "cancel";
+    const given = await readParameters(c, [...(takesTask ? ["task" as const] : []), "state", "run", "reason"]);
+    const { task, state, reason } = given;
     if (task !== undefined && !TASK_ID.test(task)) refuse(404, NO_SUCH_TASK);
-    if (state !== undefined && task === undefined) refuse(400, "The state is that of a task, so give task too.");
-    if (state !== undefined && !TASK_STATES.some((one) => one === state)) refuse(400, NO_SUCH_STATE);
-    const { status, text } = await run.act(action, { task, state }, describeSender(c));
-    const isBrowser = c.req.header("accept")?.includes("text/html") === true;
-    return isBrowser ? answer(HTML, formatAnswerPage(text), status) : say(status, text);
+    const states: readonly string[] = task === undefined ? STATES : TASK_STATES;
+    if (state !== undefined && !states.includes(state)) refuse(400, `The state must be one of ${states.join(", ")}.`);
+    const { status, text } = await run.act(action, {
+        ...given,
+        by: describeSender(c),
+        reason: reason && toLine(reason).slice(0, MAX_REASON_CHARS),
+    });
+    return answerOutcome(c, status, text, "/");
 }
 
 /** The record does not know which of the tasks that Work Queue has are running. */
@@ -83,7 +99,12 @@ function answerResult(c: HttpContext, folder: string | undefined, path: string):
         const target = `/results/${readlinkSync(file)}`;
         return target.startsWith(MERGED) ? refuse(404, NO_SUCH_FILE) : answerResult(c, folder, target);
     }
-    return found?.isFile() === true ? sendFile(c, file) : refuse(404, NO_SUCH_FILE);
+    if (found?.isFile() !== true) refuse(404, NO_SUCH_FILE);
+    return sendFile(
+        c,
+        file,
+        found.size <= MAX_SHOWN_BYTES && readTextHead(file) !== undefined ? PLAIN_TEXT : undefined,
+    );
 }
 
 /** A run's tasks, logs and results: those of the run that the parameter `run` names, or else of the current one. */
@@ -124,6 +145,7 @@ function outputRoutes(run: CampaignRun): Routes {
                 folder !== undefined && TASK_ID.test(task) ? await run.query<string>(folder, "log", task) : undefined;
             return c.text(log ?? refuse(404, NO_SUCH_TASK));
         })
+        .get("/comparison", (c) => c.html(formatComparisonPage(run.status(), readComparison(requireFolder(c)))))
         .get("/run.json", (c) => sendFile(c, join(requireFolder(c), RUN_RECORD), PLAIN_TEXT))
         .get("/inputs.txt", (c) =>
             c.text(`${listUsedInputs(requireFolder(c))?.join("\n") ?? refuse(404, NO_SUCH_FILE)}\n`),
@@ -136,14 +158,31 @@ function outputRoutes(run: CampaignRun): Routes {
 
 function answerReport(folder: string | undefined): Response {
     const page = folder && join(folder, "summary.html");
-    return page !== undefined && existsSync(page)
-        ? answer(HTML, readFileSync(page))
-        : say(404, "This run has no report. It has not ended, or is older than keepRuns allows.");
+    if (page === undefined || !existsSync(page))
+        return say(404, "This run has no report. It has not ended, or is older than keepRuns allows.");
+    return new Response(readFileSync(page), {
+        headers: { "Content-Type": HTML, "Content-Security-Policy": REPORT_POLICY },
+    });
+}
+
+/** The store's ticket opens only the results of the tasks that have found a difference in one run. */
+function answerComparison(c: HttpContext, run: CampaignRun): Response {
+    const { follower } = run;
+    const [id = "", name] = [c.req.param("run"), c.req.param("name")];
+    const [keyFile, path] = [follower?.source.config.identity?.keyFile, comparisonPath(id)];
+    if (follower === undefined || keyFile === undefined || !isTicket(c.req.query("ticket") ?? "", keyFile, path))
+        refuse(403, "This is for the build store.");
+    const folder = run.findFolder(id) ?? refuse(404, "The campaign has no such run.");
+    if (name === undefined) return follower.source.ledger.sign(path, readComparison(folder), readQuery(c));
+    if (!listDifferences(folder).includes(`results/${name}`)) refuse(404, NO_SUCH_FILE);
+    return answerResult(c, folder, `/results/${name}`);
 }
 
 /** What the build store asks. Only a campaign that uses a release has a key to sign with. */
 const storeRoutes = (run: CampaignRun): Routes =>
     createRoutes()
+        .get("/comparisons/:run/", (c) => answerComparison(c, run))
+        .get("/comparisons/:run/:name", (c) => answerComparison(c, run))
         .get("/verdicts.json", (c) => {
             const verdicts = Object.fromEntries((run.status().verdicts ?? []).map((one) => [one.run, one]));
             return run.follower?.source.ledger.sign("verdicts", verdicts, readQuery(c)) ?? answerJson(verdicts);
@@ -161,14 +200,36 @@ function shortenPath(path: string, run: CampaignRun): string {
     return isCurrent || rest.startsWith("/runs/") ? shortenPath(rest, run) : path;
 }
 
+/** A browser sends a password by itself only below the folder that has asked for it. So it is asked at the top, for the overview too. */
+function askForToken(c: HttpContext, run: CampaignRun): Response {
+    const { pathname, search } = new URL(c.req.url);
+    const isAnonymous = c.var.person === undefined && c.req.header("authorization") === undefined;
+    if (isAnonymous && isBrowser(c) && c.req.method === "GET" && pathname.lastIndexOf("/") > 0)
+        return c.redirect(`/login?next=${encodeURIComponent(pathname + search)}`);
+    const store = run.status().verdicts && run.follower?.source.config.store;
+    const hint =
+        store === undefined ? "" : ` Release managers read comparisons with "Decide on it", at ${toLink(store)}`;
+    return say(401, `This needs the campaign's token, as the password of any user name.${hint}`);
+}
+
+function returnFromLogin(c: HttpContext): Response {
+    const next = c.req.query("next") ?? "";
+    // Only to this server.
+    return c.redirect(/^\/\w[!-~]*$/.test(next) ? next : "/");
+}
+
 export function startCampaignServer(
     port: number,
     run: CampaignRun,
     tokenFile: () => string | undefined,
 ): Promise<Server> {
     const status = (c: HttpContext) => (isOwner(c, tokenFile()) ? run.status() : run.publicStatus());
+    function findViewer(c: HttpContext): Viewer {
+        if (isOwner(c, tokenFile())) return "owner";
+        return c.var.person === undefined ? "stranger" : "reader";
+    }
     const pages = statusRoutes({
-        page: (c) => formatCampaignPage(status(c), true, c.var.hasLogins),
+        page: (c) => formatCampaignPage(status(c), true, findViewer(c)),
         status,
         metrics: (c) => formatCampaignMetrics(status(c)),
         health: (c) => status(c).state,
@@ -180,11 +241,8 @@ export function startCampaignServer(
         .get("/runs/:run/", (c) => answerReport(run.findFolder(c.req.param("run"))))
         // A browser would ask for the token.
         .get("/favicon.ico", (c) => c.notFound())
-        .use((c, next) =>
-            isOwner(c, tokenFile())
-                ? next()
-                : refuse(401, "This needs the campaign's token, as the password of any user name."),
-        )
+        .use(async (c, next) => (isOwner(c, tokenFile()) ? next() : askForToken(c, run)))
+        .get("/login", returnFromLogin)
         .get("/runs/", (c) => c.html(formatRunsPage(run.status(), run.listRuns())))
         .get("/runs.json", () => answerJson(run.listRuns()))
         .route("/runs/:run", outputRoutes(run))

@@ -45,6 +45,27 @@ export class Person {
         await this.waitFor(`${this.name} finds ${selector}`, () => this.evaluate(script));
     }
 
+    /** Opens the question of an action that cannot be undone, and answers it. @param action the beginning of its form's address */
+    public async confirm(action: string, reason: string): Promise<void> {
+        const script = `{
+            const form = document.querySelector(${JSON.stringify(`.ask form[action^='${action}']`)});
+            if (form) form.parentElement.open = true, form.reason.value = ${JSON.stringify(reason)}, setTimeout(() => form.requestSubmit());
+            form ? true : undefined
+        }`;
+        await this.waitFor(`${this.name} finds ${action}`, () => this.evaluate(script));
+    }
+
+    /** The page's script takes away what the server has not sent, and a reload would take the variable too. */
+    public async seesUpdateInPlace(): Promise<void> {
+        const add = "void document.querySelector('main').append((window.stranger = document.createElement('hr')))";
+        const look = async (): Promise<unknown> => {
+            // An expired login reloads the page.
+            if (await this.evaluate("window.stranger === undefined")) await this.evaluate(add);
+            return this.evaluate("window.stranger?.isConnected === false || undefined");
+        };
+        await this.waitFor(`${this.name}'s page updates in place`, look);
+    }
+
     private async waitFor(what: string, probe: () => Promise<unknown>): Promise<void> {
         let shown = "";
         const look = async (): Promise<unknown> => (await probe()) ?? void (shown = await this.read());

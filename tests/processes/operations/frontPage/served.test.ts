@@ -77,8 +77,8 @@ withBrowser.each([
         "build daily.el9: the validation physics found a difference in O2 v1.3-1",
     ]);
     expect(await select(page, "tr[id^=run-]", "innerText.replaceAll('\\t', '|')")).toEqual([
-        "daily.el9|O2 v1.4-1|held|built 2026-12-04 02:30|passed|physics: running|public: delivered cvmfs",
-        "daily.el9|O2 v1.3-1|rejected|built 2026-12-03 02:30|passed|physics: differs|public: delivered cvmfs",
+        "daily.el9|O2 v1.4-1|held|built 2026-12-04 02:30|passed|physics: running|public: not for use cvmfs",
+        "daily.el9|O2 v1.3-1|rejected|built 2026-12-03 02:30|passed|physics: differs|public: not for use cvmfs",
         "daily.el9|O2 v1.2|not published|built 2026-12-02 02:30|failed||",
         "daily.el9|O2 v1.1-1|latest|built 2026-12-01 02:30|passed|physics: passed|public: delivered cvmfs",
     ]);

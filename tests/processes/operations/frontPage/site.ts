@@ -80,7 +80,9 @@ export async function startSources(dir: string): Promise<Record<string, Server>>
             }) as const,
     );
     const status = () => ({ items: items.map((item) => ({ ...item, standing: "released" })), troubles: [] });
-    const delivery = await listen(deliveryRoutes({ status } as unknown as Delivery));
+    const delivery = await listen(
+        deliveryRoutes({ status, listReleases: () => [], config: {} } as unknown as Delivery),
+    );
     const release = { ...VERDICTS[0], format: "cvmfs", location: `/cvmfs/sw.test/${HELD.run}` } as const;
     const validation = await servePage(campaignStatus({ release, verdicts: VERDICTS }), formatCampaignPage);
     const failed = makeRun(2, {

@@ -1,7 +1,9 @@
 /** From a tag to a verdict, with the real store, aliBuild, delivery, campaigns and Work Queue. Only the launcher is played by the test. */
-import { readdirSync, writeFileSync } from "node:fs";
+import { execFile } from "node:child_process";
+import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
 import { formatRuns } from "../../../../cli/build/listRuns";
 import { ReleasesClient } from "../../../../clients/releases/client";
 import type { Decision, PublishedRun } from "../../../../clients/releases/types";
@@ -10,12 +12,16 @@ import { Delivery } from "../../../../workloads/builds/program/delivery/delivery
 import { readLinkTarget } from "../../../../workloads/builds/program/delivery/files";
 import { deliveryRoutes } from "../../../../workloads/builds/program/delivery/serve";
 import { deliverySchema } from "../../../../workloads/builds/program/delivery/settings";
-import { type CampaignBed, campaignTest, production, TOKEN } from "../../../support/campaignBed";
+import { buildReaders } from "../../../../workloads/builds/readers";
+import { campaignReaders } from "../../../../workloads/campaigns/readers";
+import { Browser, browserProgram } from "../../../support/browser";
+import { type CampaignBed, campaignTest, production } from "../../../support/campaignBed";
 import { reservePort } from "../../../support/ports";
 import { until } from "../../../support/until";
 import { startFarm, Upstream } from "../../../unit/workloads/builds/farm";
 
 const BUILD = "daily.here";
+const MANAGER_TOKEN = "the-release-token";
 
 async function startChain(bed: CampaignBed) {
     const upstream = new Upstream();
@@ -27,7 +33,7 @@ async function startChain(bed: CampaignBed) {
     const identify = (part: string) => ({ part, keyFile: bed.write(part, `key of ${part}`) });
     const farm = await startFarm(upstream, { reco: source }, undefined, {
         keysDir: bed.path(""),
-        tokenFile: bed.write("manager-token", TOKEN),
+        tokenFile: bed.write("manager-token", MANAGER_TOKEN),
         deliveries: { web: `http://127.0.0.1:${port}/` },
         chains: { [BUILD]: { validations: { test: bed.url }, waitFor: ["test"], pinned: [] } },
         follow: {
@@ -70,7 +76,15 @@ async function startChain(bed: CampaignBed) {
     const wait = (isSo: () => boolean): Promise<void> =>
         until(isSo, 120_000).catch(() => Promise.reject(new Error(JSON.stringify(farm.store.status()))));
     return {
-        ...{ build, list, find, runOf },
+        ...{ build, list, find, runOf, wait, store: farm.store, storeUrl: farm.url },
+        deliveryUrl: `http://127.0.0.1:${port}/`,
+        ask: (path: string, method = "GET"): Promise<Response> =>
+            fetch(new URL(path, farm.url), { method, headers: { authorization: `Bearer ${MANAGER_TOKEN}` } }),
+        pushUnbuildable(tag: string): void {
+            upstream.git("reco", "rm", "reco");
+            upstream.commit("reco", {}, tag);
+            lastTag = tag;
+        },
         /** @param part the store's name for the campaign, if it knows it */
         settingsOf: (part?: string, run?: string) => ({
             releases: {
@@ -87,7 +101,7 @@ async function startChain(bed: CampaignBed) {
             upstream.commit("reco", { reco: `#!/bin/sh\n# ${tag}\n${script}\n` }, tag);
             lastTag = tag;
         },
-        decide: (kind: Decision["kind"], tag: string, token = TOKEN) =>
+        decide: (kind: Decision["kind"], tag: string, token = MANAGER_TOKEN) =>
             new ReleasesClient(farm.url).decide({ build: BUILD, tag }, { kind, by: "ann", reason: "intended" }, token),
         awaitVerdict: (tag: string, state: string) => wait(() => find(tag)?.verdicts["test"]?.state === state),
         awaitLatest: (tag: string) =>
@@ -164,6 +178,122 @@ chainTest(
         await until(() => readdirSync(bed.path("out")).filter((name) => name.startsWith("run-")).length === 3);
     },
 );
+
+const listForms = (page: string): string[] =>
+    Array.from(page.matchAll(/<form [^>]*action="([^"]+)"/g), ([, action = ""]) => action.replaceAll("&amp;", "&"));
+
+/** Screenshots go to the folder SCREENSHOTS, if it is set. */
+async function checkLooks(urls: Readonly<Record<string, string>>): Promise<void> {
+    if (browserProgram === undefined) return;
+    const [browser, folder] = [new Browser(), process.env["SCREENSHOTS"]];
+    try {
+        for (const [name, url] of Object.entries(urls)) {
+            const page = await browser.open(url, { width: 390, dark: true, login: `ann:${MANAGER_TOKEN}` });
+            if (folder !== undefined) writeFileSync(join(folder, `${name}.png`), await page.screenshot());
+            const looks =
+                "[document.documentElement.scrollWidth, [...document.images].every((one) => one.naturalWidth > 0)]";
+            expect([name, await page.evaluate(looks), await page.listViolations()]).toEqual([name, [390, true], []]);
+        }
+    } finally {
+        await browser.close();
+    }
+}
+
+chainTest(
+    "a release manager reads the comparison beside the decision, and users find the commands",
+    async (chain, bed) => {
+        const plot = bed.write(
+            "plot",
+            '<svg xmlns="http://www.w3.org/2000/svg" width="900" height="300"><path d="M0 300L450 9L900 300"/></svg>',
+        );
+        const command = `cp ${plot} pt.svg; diff -s {reference} {input} >{output}`;
+        const work = validationOf(bed.path("raw")) as { stages: object[] };
+        await bed.start(
+            { ...work, stages: [work.stages[0], { ...work.stages[1], command, outputs: ["pt.svg"] }] },
+            chain.settingsOf("validation-test"),
+        );
+        chain.push("v2", "echo '<b>'");
+        await chain.awaitVerdict("v2", "differs");
+        const run = chain.runOf("v2");
+        const base = `/releases/${run}/`;
+        const decide = `${chain.storeUrl}${base}decide`;
+        await until(() => existsSync(bed.current("summary.html")));
+        expect(bed.read("summary.html")).toContain(`href="${decide}"`);
+
+        const page = await (await chain.ask(decide)).text();
+        expect(page).toMatch(/<pre>1c1\n&lt; 1\n---\n&gt; &lt;b&gt;\n<\/pre>/);
+        expect(page).toContain('<img src="data:image/svg+xml;base64,');
+        const file = await chain.ask(`${base}comparisons/test/compare-00001.out`);
+        expect([file.headers.get("content-type"), await file.text()]).toEqual([
+            "text/plain; charset=utf-8",
+            "1c1\n< 1\n---\n> <b>\n",
+        ]);
+        const refusals = [
+            fetch(decide),
+            fetch(file.url),
+            chain.ask(`${base}comparisons/test/reco-00001.out`),
+            bed.ask(`comparisons/${run}/compare-00001.out`),
+        ];
+        expect((await Promise.all(refusals)).map(({ status }) => status)).toEqual([401, 401, 502, 403]);
+
+        const delivery = await (await fetch(chain.deliveryUrl)).text();
+        expect(delivery).not.toContain(`${run}.tar.gz`);
+        const commands = /<main>.*?<pre>(.*?)<\/pre>/s.exec(delivery)?.[1] ?? "";
+        const env = { ...process.env, no_proxy: "*" };
+        const used = await promisify(execFile)("bash", ["-ec", `${commands}\necho $RECO_VERSION`], {
+            cwd: bed.dir,
+            env,
+        });
+        expect(used.stdout).toMatch(/^v1$/m);
+        await checkLooks({
+            decide,
+            delivery: chain.deliveryUrl,
+            store: chain.storeUrl,
+            report: `${bed.url}runs/${run}/`,
+        });
+
+        const forms = listForms(page);
+        expect(forms.map((form) => form.split("?")[0])).toEqual(["accept", "retry", "withdraw"]);
+        const statuses: number[] = [];
+        for (const form of [...forms, "accept"]) statuses.push((await chain.ask(`${base}${form}`, "POST")).status);
+        expect(statuses).toEqual([200, 409, 409, 200]);
+        expect(chain.store.status().requests).toMatchObject([{ action: `accept ${run}` }]);
+        const status = await bed.until(({ idle }) => idle);
+        expect(campaignReaders.validation.describe(status as never, {} as never)).toEqual({
+            state: "ok",
+            text: "idle; the last good version is Reco v2-1",
+        });
+        expect(listForms(await bed.get(""))).toEqual([]);
+
+        const [withdrawal, ...others] = listForms(await (await chain.ask(decide)).text());
+        expect([(await chain.ask(`${base}${withdrawal}`, "POST")).status, others]).toEqual([200, []]);
+        expect(listForms(await (await chain.ask(decide)).text())).toEqual([]);
+    },
+);
+
+chainTest("the page of a tag that could not be built offers a retry and a dismissal", async (chain) => {
+    const findFailed = (): string | undefined => chain.store.status().failedTags[0]?.run;
+    const readForms = async (run = ""): Promise<string[]> =>
+        listForms(await (await chain.ask(`/results/${run}/`)).text());
+    const describe = () =>
+        buildReaders.build.describe(chain.store.status() as never, { kind: "build", name: BUILD, host: "", url: "" })
+            .state;
+    chain.pushUnbuildable("v2");
+    await chain.wait(() => findFailed() !== undefined);
+    const first = findFailed();
+    const [retry = "", outdated = ""] = await readForms(first);
+    expect((await chain.ask(retry, "POST")).status).toBe(200);
+    await chain.wait(() => ![undefined, first].includes(findFailed()));
+    expect([(await chain.ask(outdated, "POST")).status, await readForms(first), describe()]).toEqual([
+        409,
+        [],
+        "failing",
+    ]);
+    const second = findFailed();
+    const [, dismiss = ""] = await readForms(second);
+    expect((await chain.ask(`${dismiss}&reason=typo`, "POST")).status).toBe(200);
+    expect([await readForms(second), describe()]).toEqual([[], "ok"]);
+});
 
 chainTest("a damaged or outdated reference is made again, and without any, nothing passes", async (chain, bed) => {
     writeFileSync(bed.current("results/reco-00001.out"), "2\n");

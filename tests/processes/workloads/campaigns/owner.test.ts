@@ -1,5 +1,6 @@
 /** What a campaign's owner can do with its token, by HTTP and in a browser. */
 import { existsSync, symlinkSync, writeFileSync } from "node:fs";
+import { basename } from "node:path";
 import type { TaskList } from "../../../../clients/batch/types";
 import { Browser, browserProgram } from "../../../support/browser";
 import { campaignTest, production, TOKEN, waitFor } from "../../../support/campaignBed";
@@ -41,7 +42,77 @@ campaignTest("a retry says so if nothing has failed", async (bed) => {
     const answer = await bed.ask("retry", { method: "POST" });
     expect(answer.status).toBe(200);
     expect(await answer.text()).toContain("There are no failed tasks to retry.");
+    expect(await bed.until(Boolean)).toMatchObject({ requests: [], actions: ["verify"] });
 });
+
+campaignTest("an action for another state or run does nothing, and the history has only effects", async (bed) => {
+    await bed.start(production(3, waitFor("go")));
+    bed.addWorker();
+    const { run, actions } = await bed.until(({ tasks }) => tasks.running === 2);
+    expect(actions).toEqual(["pause", "cancel"]);
+    const meant = `state=running&run=${basename(run)}`;
+    const requests = ["resume", "cancel?run=run-0", `pause?${meant}&reason=disk+swap`, `cancel?${meant}`, "pause"];
+    const statuses: number[] = [];
+    for (const request of requests) statuses.push(await bed.post(request));
+    expect(statuses).toEqual([200, 409, 200, 409, 200]);
+    expect(await bed.until(Boolean)).toMatchObject({
+        state: "paused",
+        actions: ["resume", "cancel"],
+        requests: [{ action: "pause", reason: "disk swap" }],
+    });
+});
+
+campaignTest(
+    "on a phone, the page updates in place, and a cancellation asks first",
+    async (bed) => {
+        await bed.start(production(4, waitFor("go-{job}")));
+        bed.addWorker();
+        await bed.until(({ tasks }) => tasks.running === 2);
+        const browser = new Browser();
+        try {
+            const page = await browser.open(bed.url, { width: 390, login: `me:${TOKEN}` });
+            const shows = (text: string) =>
+                until(async () =>
+                    (await page.evaluate<string>("document.body.innerText").catch(() => "")).includes(text),
+                );
+            await page.evaluate(`{
+                const field = document.querySelector("form[action^='cancel?task=job-000002'] input");
+                const table = field.closest(".scroll");
+                field.closest("details").open = true;
+                field.focus();
+                field.value = "it hangs";
+                window.before = { field, table, left: table.scrollLeft };
+            }`);
+            // Its row goes away, and the history appears.
+            await bed.post("cancel?task=job-000001");
+            await shows("job-000003");
+            await shows("Latest actions");
+            const kept = `({
+                isFocused: document.activeElement === before.field,
+                isScrolled: before.left > 0 && before.table.scrollLeft > 0,
+                form: before.field.form.getAttribute("action").split("&")[0],
+                text: before.field.value,
+                width: document.documentElement.scrollWidth,
+            })`;
+            const form = "cancel?task=job-000002";
+            expect(await page.evaluate(kept)).toEqual({
+                isFocused: true,
+                isScrolled: true,
+                form,
+                text: "it hangs",
+                width: 390,
+            });
+            expect(await page.evaluate("document.querySelector('#actions .ask form').checkValidity()")).toBe(false);
+            expect([page.log, await page.listViolations()]).toEqual([[], []]);
+            await page.evaluate("void setTimeout(() => before.field.form.requestSubmit())");
+            await shows("cancel job-000002: it hangs");
+        } finally {
+            await browser.close();
+        }
+    },
+    undefined,
+    browserProgram !== undefined,
+);
 
 campaignTest("the buttons of an outdated list leave a finished task alone", async (bed) => {
     await bed.start(production(1, waitFor("go")));
@@ -49,7 +120,7 @@ campaignTest("the buttons of an outdated list leave a finished task alone", asyn
     await bed.until(({ tasks }) => tasks.running === 1);
     const page = await bed.get("tasks?state=running");
     const buttons = [...page.matchAll(/action="(\w+\?task=[^"]+)"/g)].map(([, url = ""]) =>
-        url.replace(/&[#\w]+;/, "&"),
+        url.replaceAll("&amp;", "&"),
     );
     expect(buttons).toHaveLength(2);
     bed.write("go");
@@ -59,7 +130,7 @@ campaignTest("the buttons of an outdated list leave a finished task alone", asyn
         expect([answer.status, await answer.text()]).toEqual([409, expect.stringContaining("job-000001 has finished")]);
     }
     expect([bed.read("results/job-000001.out"), bed.starts()]).toEqual(["101\n", ["1 a"]]);
-    const wrong = ["retry?task=job-000001&state=failed", "retry?task=job-000001&state=gone", "cancel?state=running"];
+    const wrong = ["retry?task=job-000001&state=failed", "retry?task=job-000001&state=gone", "cancel?state=done"];
     expect(await Promise.all(wrong.map(bed.post))).toEqual([409, 400, 400]);
     expect(await bed.post("retry?task=job-000001")).toBe(200);
 });
@@ -122,6 +193,8 @@ campaignTest("only the token opens results, logs and actions, and nothing opens 
     for (const path of ["results/link", "card", "_record.sqlite", "results/..%2f..%2f..%2fpassword", "logs/..%2fx.log"])
         expect(await statusOf(path)).toBe(404);
     expect(await statusOf("retry")).toBe(405);
+    const returned = await bed.ask("login?next=//example.invalid/", { redirect: "manual" });
+    expect(returned.headers.get("location")).toBe("/");
     expect(await statusOf("retry", { method: "POST", headers: {} })).toBe(401);
     const headers = { authorization: `Bearer ${TOKEN}`, origin: "http://127.0.0.1:1" };
     expect(await statusOf("retry", { method: "POST", headers })).toBe(403);
@@ -136,9 +209,9 @@ campaignTest(
         );
         const browser = new Browser();
         try {
-            // As if the token had been entered in the browser's dialog.
-            await browser.open(`${bed.url.replace("//", `//me:${TOKEN}@`)}tasks`, { width: 1200 });
-            const page = await browser.open(bed.url, { width: 400, dark: true });
+            // The token is first asked for by a page in a folder, and then counts for the overview too.
+            await browser.open(`${bed.url}logs/job-000002.log`, { width: 1200, login: `me:${TOKEN}` });
+            const page = await browser.open(bed.url, { width: 390, dark: true });
             const shows = (text: string) =>
                 until(async () =>
                     (
@@ -155,7 +228,7 @@ campaignTest(
                 );
             await shows(`exit status 9: ${output}`);
             expect(await page.listViolations()).toEqual([]);
-            expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(400);
+            expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(390);
             await click("job-000002");
             await shows('"status":9');
             expect(await page.evaluate("[document.contentType, document.images.length]")).toEqual(["text/plain", 0]);

@@ -25,7 +25,10 @@ async function withdraw(query: string, sender: Sender): Promise<unknown[]> {
     const chain = {
         tokenFile,
         ledger: { findEntry: () => ({}) },
-        decisions: { decide: (_action: string, _run: object, { by }: { by: string }) => (names.push(by), [200, ""]) },
+        decisions: {
+            countEffects: () => names.length,
+            decide: (_action: string, _run: object, { by }: { by: string }) => (names.push(by), [200, ""]),
+        },
         watcher: { confirm: (outcome: unknown) => outcome },
         requests: new RequestLog(logFile, () => undefined),
     };

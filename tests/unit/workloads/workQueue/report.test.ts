@@ -56,7 +56,8 @@ test("an instance on standby names the leader, and reports no workers", () => {
 
 test("names from others are escaped on the page", () => {
     const page = formatWorkQueuePage(LEADER);
-    expect(page).not.toContain("<script>");
+    // The one that updates the page.
+    expect(page.match(/<script>/g)).toHaveLength(1);
     expect(page).toContain("&lt;script&gt;");
     for (const text of ["99 cores", "exit 127", "bad", "c2 does not answer"]) expect(page).toContain(text);
 });

@@ -6,6 +6,7 @@ import {
     isNegative,
     isPending,
     type PublishedRun,
+    RELEASE_ACTIONS,
     type ReleaseAction,
 } from "../../../../clients/releases/types";
 import { abbreviateList } from "../../../../common/wording";
@@ -17,7 +18,7 @@ import type { TagFollower } from "./tags";
 
 /** An HTTP status, and sentences for the release manager. */
 export type Outcome = readonly [status: number, text: string];
-type Follower = Pick<TagFollower, "build" | "hasSeen" | "request">;
+type Follower = Pick<TagFollower, "build" | "hasSeen" | "request" | "queue">;
 
 const IRREVERSIBLE = "was withdrawn, which cannot be undone. Build a new version.";
 
@@ -56,6 +57,35 @@ export class Decisions {
         private readonly followers: readonly Follower[],
     ) {}
 
+    /** Grows with each decision that has an effect. */
+    public countEffects(): number {
+        return this.followers.reduce((sum, { queue }) => sum + queue.length, this.ledger.changes);
+    }
+
+    /** Those that would change something. */
+    public listActions(published: PublishedRun & Entry): ReleaseAction[] {
+        if (isWithdrawn(published)) return [];
+        if (this.ledger.hold !== undefined) return ["withdraw"];
+        const { isLatest, decision, restsOn } = published;
+        const isDone = (action: ReleaseAction): boolean =>
+            action === "accept" ? decision !== undefined && restsOn === undefined : action === "promote" && isLatest;
+        return RELEASE_ACTIONS.filter((action) => !isDone(action) && this.findRefusal(action, published) === undefined);
+    }
+
+    /** What a decision depends on, as a word for forms. @returns undefined for an unknown run, and a tag that has not failed */
+    public describeState(subject: Subject): string | undefined {
+        if ("tag" in subject) {
+            const { build, tag } = subject;
+            const isQueued = this.followerOf(build)?.queue.some((queued) => queued.tag === tag) === true;
+            return isQueued ? undefined : this.ledger.listFailedTags(build).find((one) => one.tag === tag)?.failedRun;
+        }
+        const published = this.ledger.find(subject.run);
+        if (published === undefined) return undefined;
+        const { isLatest, standing, decision, round = 0, verdicts } = published;
+        const states = Object.values(verdicts).map((verdict) => (isPending(verdict) ? "pending" : verdict.state));
+        return [isLatest ? "latest" : standing, decision?.kind ?? "undecided", round, ...states].join("-");
+    }
+
     public decide(action: ReleaseAction, subject: Subject, author: Authorship): Outcome {
         const { ledger } = this;
         if (ledger.hold !== undefined && action !== "withdraw")
@@ -92,56 +122,57 @@ export class Decisions {
         return [409, `${build} has no run of ${tag} to ${action}. Build it with --retry.`];
     }
 
+    /** @returns why the action does not apply to the run */
+    private findRefusal(action: ReleaseAction, entry: Entry): string | undefined {
+        const { ledger } = this;
+        const { build, run, tag, verdicts, restsOn, decision } = entry;
+        const lost = `The store no longer has the packages of ${run}.`;
+        if (action === "withdraw") return undefined;
+        if (isWithdrawn(entry)) return `${run} ${IRREVERSIBLE}`;
+        if (action === "promote") {
+            const standing = ledger.standingOf(entry);
+            if (standing !== "released") return `${run} is ${standing}, and only a released run can be the latest.`;
+            if (isCandidate(entry))
+                return `${run} was built with other options than the declared ones, so it cannot be the latest.`;
+            return ledger.isStored(run) ? undefined : lost;
+        }
+        const pending = listPending(entry);
+        if (pending.length > 0) return `${run} has no verdict from ${pending.join(", ")} yet.`;
+        const isDoubted = restsOn !== undefined || Object.values(verdicts).some(isNegative);
+        if (action === "accept")
+            return isDoubted || decision !== undefined ? undefined : `${run} has no negative verdict to accept.`;
+        if (ledger.isStored(run))
+            return isDoubted && decision === undefined
+                ? undefined
+                : `${run} is released, so there is nothing to retry.`;
+        if (tag === undefined) return lost;
+        return this.followerOf(build) === undefined ? `${build} no longer follows tags.` : undefined;
+    }
+
     private decideOnRun(action: ReleaseAction, entry: Entry, author: Authorship): Outcome {
+        const refusal = this.findRefusal(action, entry);
+        if (refusal !== undefined) return [409, refusal];
         if (action === "withdraw") {
             const decision = isWithdrawn(entry) ? entry.decision : { ...author, kind: action };
             return this.change(entry, { decision }, "withdrawn", author);
         }
-        if (isWithdrawn(entry)) return [409, `${entry.run} ${IRREVERSIBLE}`];
-        if (action === "promote") return this.promote(entry, author);
-        const pending = listPending(entry);
-        if (pending.length > 0) return [409, `${entry.run} has no verdict from ${pending.join(", ")} yet.`];
+        if (action === "promote") {
+            const position = positionAfter(this.ledger.entriesOf(entry.build));
+            return this.change(entry, { promotion: author, position }, "promoted", author);
+        }
         return action === "accept" ? this.accept(entry, author) : this.retry(entry, author);
     }
 
     private accept(entry: Entry, author: Authorship): Outcome {
-        const { run, verdicts, restsOn } = entry;
-        if (entry.decision === undefined && restsOn === undefined && !Object.values(verdicts).some(isNegative))
-            return [409, `${run} has no negative verdict to accept.`];
         const decision = entry.decision ?? { ...author, kind: "accept" };
-        return this.change(
-            entry,
-            restsOn === undefined ? { decision } : { decision, restsOn: undefined },
-            "accepted",
-            author,
-        );
-    }
-
-    private promote(entry: Entry, author: Authorship): Outcome {
-        const { ledger } = this;
-        const { build, run } = entry;
-        const standing = ledger.standingOf(entry);
-        if (standing !== "released") return [409, `${run} is ${standing}, and only a released run can be the latest.`];
-        if (isCandidate(entry))
-            return [409, `${run} was built with other options than the declared ones, so it cannot be the latest.`];
-        if (!ledger.isStored(run)) return [409, `The store no longer has the packages of ${run}.`];
-        return this.change(
-            entry,
-            { promotion: author, position: positionAfter(ledger.entriesOf(build)) },
-            "promoted",
-            author,
-        );
+        const changes = entry.restsOn === undefined ? { decision } : { decision, restsOn: undefined };
+        return this.change(entry, changes, "accepted", author);
     }
 
     private retry(entry: Entry, author: Authorship): Outcome {
-        const { build, run, tag, verdicts, restsOn, waitFor, decision, round = 0 } = entry;
-        if (!this.ledger.isStored(run))
-            return tag === undefined
-                ? [409, `The store no longer has the packages of ${run}.`]
-                : this.buildAgain(build, tag);
+        const { build, run, tag, verdicts, restsOn, waitFor, round = 0 } = entry;
+        if (tag !== undefined && !this.ledger.isStored(run)) return this.buildAgain(build, tag);
         const names = Object.keys(verdicts).filter((name) => restsOn !== undefined || isNegative(verdicts[name]));
-        if (names.length === 0 || decision !== undefined)
-            return [409, `${run} is released, so there is nothing to retry.`];
         const changes = {
             round: round + 1,
             verdicts: { ...verdicts, ...queueFor(names) },

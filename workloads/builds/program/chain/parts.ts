@@ -1,9 +1,12 @@
 /** The store asks its deliveries and campaigns, so that none of them needs the right to write to it. */
 import { readFileSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
 import * as z from "zod";
+import { sendRequest } from "../../../../clients/http/request";
+import { type Comparison, comparisonPath, comparisonSchema } from "../../../../clients/releases/comparison";
 import { verdictSchema } from "../../../../clients/releases/ledger";
-import { fetchSigned } from "../../../../clients/releases/signature";
+import { createTicket, fetchSigned } from "../../../../clients/releases/signature";
 import type { Verdict } from "../../../../clients/releases/types";
 import { toLink } from "../../../../programs/pages/pageFiles";
 import { type Release, releaseSchema } from "../delivery/release";
@@ -63,6 +66,8 @@ export type PartsConfig = Pick<StoreConfig, "deliveries" | "chains" | "productio
 
 export const keyFileOf = (id: string, { keysDir }: PartsConfig): string | undefined => keysDir && join(keysDir, id);
 
+const SILENCE_MS = 20_000;
+
 export class PartClient {
     public constructor(
         private readonly part: Part,
@@ -91,6 +96,25 @@ export class PartClient {
         return Object.fromEntries(
             verdicts.map(([run, one]) => [run, { ...one, url: toLink(`${this.part.url}runs/${run}/`) }]),
         );
+    }
+
+    private locateComparison(run: string): { url: string; keyFile: string; ticket: string } {
+        const keyFile = keyFileOf(partId(this.part), this.config);
+        if (keyFile === undefined) throw new Error("the store has no key for it");
+        const path = comparisonPath(run);
+        return { url: new URL(path, this.part.url).href, keyFile, ticket: createTicket(keyFile, path) };
+    }
+
+    public async readComparison(run: string): Promise<Comparison> {
+        const { url, keyFile, ticket } = this.locateComparison(run);
+        return comparisonSchema.parse(await fetchSigned(url, { subject: comparisonPath(run), keyFile }, { ticket }));
+    }
+
+    public async openComparedFile(run: string, name: string): Promise<IncomingMessage> {
+        const { url, ticket } = this.locateComparison(run);
+        const response = await sendRequest(`${url}${encodeURIComponent(name)}?ticket=${ticket}`, {}, SILENCE_MS);
+        if (response.statusCode !== 200) throw new Error(`it answers HTTP ${response.resume().statusCode}`);
+        return response;
     }
 
     /** @returns undefined while a production has no run */

@@ -2,39 +2,15 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { html } from "../../../../common/html";
-import { renderState } from "../../../../programs/pages/releases";
-import { formatPage, formatSection, formatTable, formatTroubles, linkTo } from "../../../../programs/service/html";
+import { formatPage, formatTable, linkTo } from "../../../../programs/service/html";
 import { createMetric, formatMetrics } from "../../../../programs/service/prometheus";
 import { createRoutes, type HttpContext, readPath, readQuery, type Routes } from "../../../../programs/service/routes";
 import { sendFile } from "../../../../programs/service/sendFile";
 import { statusRoutes } from "../../../../programs/service/statusServer";
 import { mayRead, refuseReader } from "../access";
 import { type Delivery, type DeliveryStatus, STATES } from "./delivery";
+import { formatDeliveryPage } from "./page";
 import type { DeliveryConfig } from "./settings";
-
-const REFRESH_SEC = 10;
-
-function formatDeliveryPage({ items, served = [], troubles }: DeliveryStatus): string {
-    const versionOf = (run: string): string => items.find((item) => item.run === run)?.version ?? "";
-    const latestRows = served.flatMap(({ build, format, latest }) =>
-        latest === undefined ? [] : [[build, format, versionOf(latest), latest]],
-    );
-    const rows = items.map(({ run, version, standing, format, state, detail }) => [
-        run,
-        version,
-        renderState(served.some((one) => one.format === format && one.latest === run) ? "latest" : standing),
-        format,
-        standing === "released" || state !== "delivered" ? renderState(state) : "only under its run's name",
-        state === "delivered" && format === "tarball" ? linkTo(detail, detail) : detail,
-    ]);
-    const latest = formatSection("Latest", ["build", "format", "version", "run"], latestRows);
-    const table = formatTable(["run", "version", "standing", "format", "state", "place or reason"], rows);
-    return formatPage(
-        "Delivery",
-        html`<h1>Delivery</h1>\n${formatTroubles(troubles)}\n${latest}<h2>Runs</h2>${table}`,
-        REFRESH_SEC,
-    );
-}
 
 function formatDeliveryMetrics({ items, troubles }: DeliveryStatus): string {
     const groups = new Map(items.map(({ build, format }) => [`${build} ${format}`, { build, format }]));
@@ -64,7 +40,13 @@ function answerFile(c: HttpContext, config: DeliveryConfig): Response | Promise<
 export function deliveryRoutes(delivery: Delivery): Routes {
     const status = (): DeliveryStatus => delivery.status();
     const pages = statusRoutes({
-        page: () => formatDeliveryPage(status()),
+        page: (c) =>
+            formatDeliveryPage({
+                status: status(),
+                releases: delivery.listReleases(),
+                config: delivery.config,
+                origin: new URL(c.req.url).origin,
+            }),
         status,
         metrics: () => formatDeliveryMetrics(status()),
         health: () => "running",

@@ -3,6 +3,7 @@ import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { readJson } from "../../../../programs/service/files";
 import { messageOf } from "../../../../programs/service/process";
+import type { Status } from "../api";
 import { stampFile } from "../digests";
 import { hideOutput, listTroubles } from "../findings";
 import { listReplacedInputs, RELEASE_RECORD, splitInput, stampInputs } from "../folder";
@@ -19,7 +20,7 @@ import {
     type RunFolder,
     type UsedRelease,
 } from "../settings";
-import { Series, type Trial } from "./series";
+import { NothingToValidate, Series, type Trial } from "./series";
 import { NotYet, ReleaseSource } from "./source";
 
 /** With more runs than this in its queue, a validation warns that it falls behind. */
@@ -57,6 +58,8 @@ export class ReleaseFollower {
     /** They keep tasks from starting. */
     public troubles: readonly string[] = [];
     public warnings: readonly string[] = [];
+    /** Set while a validation has nothing to do. */
+    public idle: Status["idle"];
     public readonly series: Series;
     public readonly source: ReleaseSource;
     /** Finding it reads the records of all runs. */
@@ -89,7 +92,9 @@ export class ReleaseFollower {
             if (outcome !== undefined && isValid && declared.work.kind === "validation")
                 this.series.record(current.folder, outcome);
             next = assign(declared, await this.choose(declared, current?.progress));
+            this.idle = undefined;
         } catch (error) {
+            this.idle = error instanceof NothingToValidate ? { lastGood: error.lastGood } : undefined;
             if (error instanceof NotYet) next = { ...declared, awaited: error.message };
             this.troubles = error instanceof NotYet ? [] : [`cannot prepare the release: ${messageOf(error)}`];
             this.warnings = [];

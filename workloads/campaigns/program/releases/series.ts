@@ -16,6 +16,17 @@ import { NotYet, type ReleaseSource } from "./source";
 const COMPARABLE = "_comparable.sha256";
 const DEFAULT_KEEP_RUNS = 10;
 
+/** Every run has its verdict. */
+export class NothingToValidate extends NotYet {
+    /** @param lastGood the version with which the next one will be compared */
+    public constructor(
+        build: string,
+        public readonly lastGood: string | undefined,
+    ) {
+        super(`waiting for the next run of ${build}`);
+    }
+}
+
 /** The validation of one published run, with one reference. */
 export interface Trial {
     readonly release: UsedRelease;
@@ -152,7 +163,7 @@ export class Series {
         const hasBasis = trial?.folder.startsWith(basis) === true;
         if (next === undefined) {
             if (hasBasis && trial.outcome.state === "passed") return trial;
-            throw new NotYet(`waiting for the next run of ${source.config.build}`);
+            throw new NothingToValidate(source.config.build, findReference(runs, name, undefined)?.version);
         }
         if (hasBasis && trial.reference === reference?.run) return trial;
         if (reference !== undefined) return this.compare(next, reference, basis);

@@ -54,6 +54,11 @@ export class ReleaseSource {
         return this.runs;
     }
 
+    /** The store's page on which release managers read a run's comparisons, and decide on it. */
+    public locateDecision(run: string): string {
+        return `${this.config.store.replace(/\/$/, "")}/releases/${encodeURIComponent(run)}/decide`;
+    }
+
     private findItem({ deliveries }: PublishedRun): Delivered | undefined {
         const { delivery, format } = this.config;
         return deliveries.find((one) => one.delivery === delivery && one.format === format);
