@@ -56,7 +56,8 @@ function encodeInstance(instance: Instance): Buffer {
     const state = isRunning(instance) ? ("TASK_RUNNING" as const) : ("TASK_KILLED" as const);
     const tasks = Object.keys(states).map((task) => ({ id: task, state, since: stagedAt, ports, addresses: [] }));
     const reservation = volumeIds && { id, volumeIds };
-    const record = agent && formatInstance({ id, version, goal, role: "", agent, tasks, reservation });
+    const unplaced = { instanceId: { idString: id }, runSpecVersion: version, state: { goal } };
+    const record = agent ? formatInstance({ id, version, goal, role: "", agent, tasks, reservation }) : unplaced;
     return encodeJson({ ...record, standIn: instance });
 }
 

@@ -18,8 +18,8 @@ test.each<[string, object, object | undefined, boolean, boolean]>([
     ["load balancers with `tls: false`", AUTH, undefined, false, false],
 ])("%s", async (...[, labels, running, hasTls, isRefused]) => {
     const apps = running === undefined ? [] : [appWith(running)];
-    const http = { tryGet: (path: string) => Promise.resolve(path === "/v2/apps" ? { apps } : []) };
-    const client = { getFacts: () => Promise.resolve({}), http } as unknown as MarathonClient;
+    const tryListDefinitions = (kind: string) => Promise.resolve(kind === "app" ? apps : []);
+    const client = { getFacts: () => Promise.resolve({}), tryListDefinitions } as unknown as MarathonClient;
     const balancers = parseBalancers({ urls: [], group: "external", hasTls });
     const failures = balancers && (await checkRoutes(client, appWith(labels), balancers, jest.fn()));
     expect(failures?.map(({ reason }) => reason)).toEqual(

@@ -59,7 +59,9 @@ test.each<[Tree, string[]]>([
 });
 
 test("workers in an image need /cvmfs as a volume", () => {
-    const image = { "workloads workQueue container": { image: "worker", containerizer: "mesos" } };
+    const image = {
+        "workloads workQueue container": { image: `worker@sha256:${"1".repeat(64)}`, containerizer: "mesos" },
+    };
     const listCodes = (changes: Tree) => planModel(changes).plan.warnings.map(({ code }) => code);
     expect(listCodes(image)).toContain("CVMFS_VOLUME");
     expect(listCodes({ ...image, "workloads workQueue volumes": [{ host: "/cvmfs" }] })).not.toContain("CVMFS_VOLUME");

@@ -14,6 +14,8 @@ const withToken = (token?: string) =>
         state: {
             readSecret: () => Promise.resolve(token),
             readRecord: () => Promise.resolve({ secrets: {}, authorities: "PEM" }),
+            readGenerated: () => Promise.resolve(new Map()),
+            revealResources: () => Promise.resolve([]),
         },
     }) as unknown as OpenSite;
 

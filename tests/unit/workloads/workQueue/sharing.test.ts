@@ -86,7 +86,7 @@ test.each([undefined, "/etc/wq-password"])(
     (declared) => {
         const { plan, settings } = planModel({
             [`${queue} pools`]: ["relval"],
-            [`${queue} container`]: { image: "sim:1" },
+            [`${queue} container`]: { image: `sim@sha256:${"1".repeat(64)}` },
             [`${queue} passwordFileOnAgents`]: declared,
             "pools relval containerizers": ["docker", "mesos"],
             "masters tls mode": "offered",
@@ -108,7 +108,7 @@ test.each([
 ])("with the agents' flags %j, check warns that Docker workers run as root: %p", (flags, isWarned) => {
     const { plan, settings } = planModel({
         [`${queue} pools`]: ["relval"],
-        [`${queue} container`]: { image: "sim:1" },
+        [`${queue} container`]: { image: `sim@sha256:${"1".repeat(64)}` },
         "pools relval containerizers": ["docker", "mesos"],
         "masters tls mode": "offered",
         "pools relval flags": flags,
