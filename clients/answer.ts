@@ -9,7 +9,7 @@ import { UserError } from "../common/errors";
 export function parseAnswer<T>(schema: z.ZodType<T>, answer: unknown, source: string): T {
     const { success, data, error } = schema.safeParse(answer);
     if (success) return data;
-    const [{ path = [], message = "" } = {}] = error.issues;
+    const { path, message } = error.issues[0] ?? { path: [], message: "" };
     const reason = [z.core.toDotPath(path), message.replace("Invalid input: ", "")].filter(Boolean).join(": ");
     throw new UserError(`cannot read ${source}: ${reason}`);
 }

@@ -76,7 +76,7 @@ function checkedRange(begin: number, end: number): NumberRange {
 
 /** A persistent volume or a whole disk cannot be divided. */
 const isIndivisible = ({ disk }: Resource): boolean =>
-    disk?.persistence !== undefined || (disk?.source as { type?: string } | undefined)?.type === "MOUNT";
+    disk?.persistence !== undefined || disk?.source?.type === "MOUNT";
 
 function isEmpty(resource: Resource): boolean {
     const { zero, contains, read } = arithmeticOf(resource);

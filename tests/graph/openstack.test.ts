@@ -1,4 +1,5 @@
 /** The resources of virtual machines, with Pulumi's mocks. */
+import type { JsonObject } from "../../common/json";
 import { findAccessChanges } from "../../operations/report/accessChanges";
 import { changed, cloudSections } from "../unit/site/sites";
 import { register, type Registered, siteOf } from "./register";
@@ -82,7 +83,7 @@ test("security groups are set on ports, never on instances", () => {
 test("a reviewer reads what the security groups open, not the names of their rules", () => {
     const steps = all.map(({ type, name, inputs }) => ({
         ...{ change: "create" as const, urn: name, type, name, paths: [], replacing: [], messages: [], facts: [] },
-        after: { urn: name, type, inputs },
+        after: { urn: name, type, inputs: inputs as JsonObject },
     }));
     expect(
         findAccessChanges(steps).map(({ groups, change, access }) => [groups.join(), change, access.join("; ")]),

@@ -56,7 +56,8 @@ export interface VolumeSurvey {
 
 /** As a call must name it: in one form, and without the role that uses it. */
 function toBareResource(resource: Resource): Resource {
-    const { allocation_info: _, ...bare } = withoutOlderFields(resource);
+    const bare = { ...withoutOlderFields(resource) };
+    delete bare.allocation_info;
     return bare;
 }
 

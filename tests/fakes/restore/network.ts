@@ -102,7 +102,8 @@ export class FaultyNetwork {
         });
         jest.mocked(requestText).mockImplementation(async (url, { method = "GET", body }) => {
             const { hostname, pathname } = new URL(url);
-            const serve = (): Answer => answerAsMarathon(site, hostAt(hostname), method, pathname, body);
+            const serve = (): Answer =>
+                answerAsMarathon(site, hostAt(hostname), method, pathname, body as string | undefined);
             const [statusCode, answer] = await this.send(`Marathon: ${method} ${pathname}`, serve, failHttp);
             const headers = { "content-type": "application/json" };
             return { response: { statusCode, headers } as unknown as IncomingMessage, text: JSON.stringify(answer) };

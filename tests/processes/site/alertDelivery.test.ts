@@ -4,7 +4,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:https";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import type { JsonObject } from "../../../common/json";
 import { describeAlerts } from "../../../operations/observe/work/alerts";
 import { fillSecrets } from "../../../site";
 import { hostTest } from "../../support/hostTest";
@@ -73,7 +72,7 @@ async function startPrometheus(settings: object): Promise<() => Promise<Record<s
     );
     return async () => {
         const answer = await fetch(`http://127.0.0.1:${port}/api/v1/rules?type=alert`).catch(() => undefined);
-        const alerts = answer?.ok === true ? describeAlerts([(await answer.json()) as JsonObject]) : [];
+        const alerts = answer?.ok === true ? describeAlerts([await answer.json()]) : [];
         return Object.fromEntries(alerts.map(({ name, state, text }) => [name, `${state}: ${text}`]));
     };
 }
