@@ -94,7 +94,7 @@ test("a certificate of somebody else is refused at once, with the fix; another s
         await expect(
             new HttpGroup("Marathon", { urls: [url], ...login, ...ca }, patience).requestJson("GET", "/v2/apps"),
         ).rejects.toThrow(
-            /its certificate is refused, [A-Z_]+\n {2}fix: set `ca` to the certificate of the authority that signed it, or renew it$/,
+            /its certificate is refused, [a-z -]+\n {2}fix: set `ca` to the certificate of the authority that signed it, or renew it$/,
         );
     expect(Date.now() - began).toBeLessThan(patience.failoverMs);
     stranger.remove();
