@@ -77,10 +77,12 @@ function serverOf({ protocol, hostname, port }: URL): [address: string, port: nu
     return [hostname.replace(/^\[(.*)\]$/, "$1"), Number(port || (protocol === "https:" ? 443 : 80))];
 }
 
+const ignoreError = (): void => undefined;
+
 function openTunnel(url: URL, { route, ca }: HttpRequest): Duplex {
     const [address, port] = serverOf(url);
     const tunnel = dialPort(address, port, route);
-    return (url.protocol === "https:" ? startTls(tunnel, address, { ca }) : tunnel).on("error", () => undefined);
+    return (url.protocol === "https:" ? startTls(tunnel, address, { ca }) : tunnel).on("error", ignoreError);
 }
 
 /**
@@ -138,6 +140,8 @@ export async function sendRequest(
             if (socket instanceof TLSSocket ? socket.getPeerFinished() : !socket.connecting) noteConnection();
             else socket.once(socket instanceof TLSSocket ? "secureConnect" : "connect", noteConnection);
             socket.on("data", renew);
+            // If an abort meets the end of the answer, Node.js has already stopped listening for the socket's error.
+            if (!socket.listeners("error").includes(ignoreError)) socket.on("error", ignoreError);
             call.once("close", () => socket.off("data", renew));
         });
         call.once("response", (answer) => {

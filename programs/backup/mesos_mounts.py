@@ -63,5 +63,5 @@ def write_file(path: str, text: str) -> None:
         out.flush()
         os.fsync(out.fileno())
     os.chmod(f"{path}.new", 0o644)
-    os.rename(f"{path}.new", path)
+    os.replace(f"{path}.new", path)
     sync_folder(os.path.dirname(path))
