@@ -53,7 +53,7 @@ async function addReleasedJobs(): Promise<void> {
     writeFileSync(file, JSON.stringify(state));
     for (const resource of parseExport(text).filter(({ urn }) => /ReleaseBuilder\$.*Metronome/.test(urn)))
         if (resource.type.endsWith("Job")) await metronome.createJob(recordedDefinition(resource));
-        else await metronome.createSchedule(JOB, recordedDefinition(resource));
+        else await metronome.createSchedule(JOB, asObject(resource.inputs?.["definition"]));
 }
 
 const readMetronomeUsers = (): string | undefined =>
