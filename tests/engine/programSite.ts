@@ -163,6 +163,8 @@ export class ProgramSite {
         };
         mesos.reset();
         const answers = JSON.stringify(mesos.master.answers)
+            // The fake Marathon uses an agent's name as its id.
+            .replaceAll('"f00d-w1"', '"w1"')
             .replaceAll('"port":0', `"port":${ports.agent}`)
             .replaceAll('{"state":"TASK_RUNNING",', '$&"container_status":{"container_id":{"value":"c0ffee"}},');
         mesos.master.answers = {
