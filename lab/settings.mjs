@@ -14,7 +14,7 @@ const basePackages = [
 const repositoryPackages = [
   "libzookeeper-java", "openjdk-17-jre-headless", "zookeeper", "haproxy", "prometheus", "prometheus-node-exporter", "chrony", "rsync",
   "libsvn1", "libapr1", "libcurl4", "libsasl2-2", "libsasl2-modules", "zlib1g", "nodejs", "coop-computing-tools", "python3-workqueue", "age", "git", "python3-boto3",
-  "nftables", "keepalived", "python3-venv", "restic",
+  "nftables", "keepalived", "python3-venv", "restic", "gnupg",
   // The database of the suites that restore data.
   "postgresql-15",
   // For hosts from which a test has removed them.
