@@ -14,6 +14,7 @@ import {
     principalSecret,
     zookeeperSecret,
 } from "../plan/principals";
+import { SEPARATOR } from "../deployed/record";
 import { findSecretTraits } from "../workloads/traits";
 
 type Files = Readonly<Record<string, { readonly content: string }>>;
@@ -67,8 +68,12 @@ export function checkSecretsTogether(before: Files, after: Files, drains = false
     ];
 }
 
-/** What happens when a secret is replaced, in one line for the preview. */
-export function describeSecretRenewal(name: string): string {
+/**
+ * What happens when a secret is replaced, in one line for the preview.
+ * @param resourceName in a program, it begins with the site's name and a colon
+ */
+export function describeSecretRenewal(resourceName: string): string {
+    const name = resourceName.slice(resourceName.lastIndexOf(SEPARATOR) + 1);
     switch (name) {
         case zookeeperSecret:
             return "the masters restart, the leader last; until then, the old secret also gives access to their data in ZooKeeper; no client is refused";

@@ -102,3 +102,8 @@ test.each<[string, Tree, string, RegExp]>([
         { code, path: `secrets.generations.${Object.keys(generations)[0]}`, fix: expect.stringMatching(fix) as string },
     ]);
 });
+
+test.each(["executor-key", "principal-web", "workqueue-password"])(
+    "a program's preview says the same about %s as a stack file's",
+    (name) => expect(describeSecretRenewal(`shop:${name}`)).toBe(describeSecretRenewal(name)),
+);
