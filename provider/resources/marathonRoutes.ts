@@ -23,10 +23,12 @@ const listTexts = (value: Json | undefined): string[] =>
 export function parseBalancers(input: Json | undefined): BalancerInputs | undefined {
     if (!isObject(input) || isRunFor("repair")) return undefined;
     const { urls, route, group, hasTls, sharesWith } = input;
+    // With a group, the stack runs the load balancers, and its own checks have judged `BACKEND_TLS`.
+    const ownFacts = { certificates: hasTls === true ? ["any"] : [], verifiesTasks: true };
     return {
         urls: listTexts(urls),
         route: isObject(route) ? route : undefined,
-        facts: typeof group === "string" ? { group, certificates: hasTls === true ? ["any"] : [] } : undefined,
+        facts: typeof group === "string" ? { group, ...ownFacts } : undefined,
         sharesWith: listTexts(sharesWith),
     };
 }

@@ -15,6 +15,7 @@ test.each<[string, object, object | undefined, boolean, boolean]>([
     ["a new label", AUTH, {}, true, true],
     ["an app that already runs that way", AUTH, AUTH, true, false],
     ["a redirect", { ...AUTH, HAPROXY_0_REDIRECT_TO_HTTPS: "true" }, undefined, true, false],
+    ["a notebook that is reached by TLS", { HAPROXY_0_BACKEND_TLS: "true" }, undefined, true, false],
     ["load balancers with `tls: false`", AUTH, undefined, false, false],
 ])("%s", async (...[, labels, running, hasTls, isRefused]) => {
     const apps = running === undefined ? [] : [appWith(running)];
