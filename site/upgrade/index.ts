@@ -19,6 +19,9 @@ function withValue(declared: unknown, [key, ...rest]: readonly string[], value: 
     return { ...section, [key]: withValue(section[key], rest, value) };
 }
 
+/** A new stack's state is not empty: the engine records the stack itself before the program reads it, or in a refused run. */
+const isDeployed = ({ type }: RecordedResource): boolean => /^(mesos|openstack):/.test(type);
+
 /** @param config the declaration as written, of which `site` is the completed form */
 export function findChangedDefaults(
     site: SiteConfig,
@@ -26,7 +29,7 @@ export function findChangedDefaults(
     hosts: Upgrade["hosts"],
     resources: readonly RecordedResource[],
 ): ChangedDefault[] {
-    if (resources.length === 0) return [];
+    if (!resources.some(isDeployed)) return [];
     const upgrade = { site, declared: config as SiteDeclaration, hosts, resources };
     return [...finders, ...workloads.list().flatMap((workload) => workload.findChangedDefaults ?? [])]
         .flatMap((find) => find(upgrade))

@@ -8,6 +8,7 @@ import type { RecordedResource } from "../../../clients/pulumiState";
 import type { JsonObject } from "../../../common/json";
 import { formatIssues, planSite } from "../../../site";
 import { parsePath } from "../../../site/fieldPath";
+import { loadStack } from "../../../site/load";
 import { listServices } from "../../../site/plan/services";
 import { listKeptValues, withKeptValues } from "../../../site/upgrade";
 import { decide } from "../../support/keepingLines";
@@ -168,4 +169,13 @@ test("new masters survive the loss of any zone, and a limit below the largest on
             }),
         ).flatMap(({ code, message }) => (code === "REMOVAL_LIMIT" ? [message] : []));
     expect([warn(34), warn(35)]).toEqual([[expect.stringContaining("the zone a is 35 %")], []]);
+});
+
+test("a stack whose first run has recorded only the stack and components has no deployed defaults", () => {
+    const { config } = loadStack(join(__dirname, "../../../Pulumi.prod.yaml"));
+    const resources = ["pulumi:pulumi:Stack", "pulumi-mesos:shared:SiteSecrets"].map((type) => ({
+        type,
+        urn: `urn:pulumi:prod::site::${type}::one`,
+    }));
+    expect(listKeptValues(config, resources, () => true)).toEqual([]);
 });
