@@ -18,6 +18,7 @@ import {
     readProduction,
     runCell,
     runJob,
+    tryMesos,
     until,
     urlOf,
 } from "../e2e/support/model/modelStack";
@@ -100,7 +101,8 @@ test("a bad tag gets a negative verdict with its report, and is never released",
     const token = (await readOutputs()).workloads.campaignTokens["validation/physics"] ?? "";
     const [, report = ""] = /href="([^"]*compare[^"]*\.txt)"/.exec(await fetchPage(page, token)) ?? [];
     expect(await fetchPage(new URL(report, page).href, token)).toBe("highest energy: 990, reference: 900\n");
-    expect(await mesos("why tagged")).toContain("build tagged.slc9, which is failing");
+    const { code, text } = await tryMesos("why tagged");
+    expect([code, text]).toEqual([1, expect.stringContaining("The validation physics found a difference")]);
 });
 
 test("meanwhile, a member was removed from their groups, and was refused within the stated time", async () => {

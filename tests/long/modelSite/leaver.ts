@@ -181,8 +181,8 @@ export function testLeaver(model: Model): void {
         await model.issuer.start(model.clientSecret);
         const singles = list.split(", ").filter((name) => !name.startsWith("backup-data-"));
         setField("secrets.generations", Object.fromEntries(singles.map((name) => [name, 2])));
-        const entries = Object.entries(readField("backup.data") as object);
-        setField("backup.data", Object.fromEntries(entries.map(([name, entry]) => [`${name}-2`, entry])));
+        const workloads = ["builds", "analysis", "validations", "productions"];
+        setField("backup.data", Object.fromEntries(workloads.map((workload) => [`${workload}-2`, { workload }])));
         await up();
         await mesos("up --yes --refresh --expect-no-changes --suppress-outputs");
         await mesos("backup");
