@@ -14,7 +14,7 @@ import {
     principalSecret,
     zookeeperSecret,
 } from "../plan/principals";
-import { SEPARATOR } from "../deployed/record";
+import { localName } from "../deployed/place";
 import { findSecretTraits } from "../workloads/traits";
 
 type Files = Readonly<Record<string, { readonly content: string }>>;
@@ -73,7 +73,7 @@ export function checkSecretsTogether(before: Files, after: Files, drains = false
  * @param resourceName in a program, it begins with the site's name and a colon
  */
 export function describeSecretRenewal(resourceName: string): string {
-    const name = resourceName.slice(resourceName.lastIndexOf(SEPARATOR) + 1);
+    const name = localName({ urn: resourceName });
     switch (name) {
         case zookeeperSecret:
             return "the masters restart, the leader last; until then, the old secret also gives access to their data in ZooKeeper; no client is refused";

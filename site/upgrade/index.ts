@@ -19,7 +19,7 @@ function withValue(declared: unknown, [key, ...rest]: readonly string[], value: 
     return { ...section, [key]: withValue(section[key], rest, value) };
 }
 
-/** A new stack's state is not empty: the engine records the stack itself before the program reads it, or in a refused run. */
+/** A new stack's state can already have the stack itself: after a refused run, or with `--skip-preview`. */
 const isDeployed = ({ type }: RecordedResource): boolean => /^(mesos|openstack):/.test(type);
 
 /** @param config the declaration as written, of which `site` is the completed form */
