@@ -61,7 +61,7 @@ function listRunCells(run: RunRecord, published: PublishedRun | undefined): Html
         published ? keepWhole(renderDeliveries(published)) : "",
         run.packages.length === 0 ? "" : formatPackageCounts(run),
         run.host,
-        formatTime(run.startedAt),
+        keepWhole(formatTime(run.startedAt)),
         run.endedAt === undefined ? "" : Math.round((run.endedAt - run.startedAt) / 1000),
         formatLong(run.message.split("\n")[0] ?? ""),
     ];

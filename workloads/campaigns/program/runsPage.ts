@@ -1,6 +1,7 @@
 /** What has made a campaign's runs, for its pages. */
 import type { RunEntry, StageCommand } from "../../../clients/batch/runs";
 import { html, type Html, type HtmlContent, joinHtml } from "../../../common/html";
+import { renderState } from "../../../programs/pages/releases";
 import { formatPage, formatSection, formatTable, linkTo } from "../../../programs/service/html";
 import type { Origin, Status } from "./api";
 
@@ -37,14 +38,14 @@ function formatLinks({ id, state, commands }: RunEntry): Html {
 /** At `/runs/`. */
 export function formatRunsPage({ name, kind }: Status, runs: readonly RunEntry[]): string {
     const rows = runs.map((run) => [
-        run.state === "unfinished" && !run.isCurrent ? run.id : linkTo(`${run.id}/`, run.id),
-        run.isCurrent ? `${run.state}, current` : run.state,
+        html`${renderState(run.state)}${run.isCurrent ? ", current" : ""}`,
         formatTime(run.began),
+        run.state === "unfinished" && !run.isCurrent ? run.id : linkTo(`${run.id}/`, run.id),
         run.commands === undefined ? "not recorded" : formatCommands(run.commands),
         [run.release ?? [], run.image ?? []].flat().join(", "),
         formatLinks(run),
     ]);
     const body = html`<h1>${kind} ${name}</h1><nav aria-label="runs"><a href="..">overview</a></nav>
-${formatTable(["run", "state", "began", "commands", "release and image", "files"], rows, "Runs")}`;
+${formatTable(["state", "began", "run", "commands", "release and image", "files"], rows, "Runs")}`;
     return formatPage(`${name}: runs`, body, REFRESH_SEC);
 }
