@@ -13,6 +13,8 @@ import type { PreparedHost } from "./strategy";
 const RESTART_SEC = 120;
 /** For the election, and for the restarted members' return. */
 const ELECTION_SEC = 45;
+/** A member that is back before the election has ended can win it again. */
+const MAX_RESTARTS = 3;
 
 type Roles = ReadonlyMap<string, Role>;
 
@@ -44,10 +46,11 @@ export class LeavingLeader {
     }
 
     /** A restart, unlike a stop, leaves nothing to undo if the change is taken back. */
-    private async restartLeaving({ config, info }: PreparedHost): Promise<void> {
+    private async restartLeaving(member: PreparedHost, restartsLeft = MAX_RESTARTS): Promise<void> {
+        const { config, info } = member;
         const { leaving = [] } = config;
         const [first] = leaving;
-        if (first === undefined) return;
+        if (first === undefined || restartsLeft === 0) return;
         const former = { ...config, service: first.service };
         const readRoles = (): Promise<Roles> => this.service.readRoles(former, config);
         const roles = await readRoles();
@@ -59,10 +62,11 @@ export class LeavingLeader {
         const restarted = [all, [leader]].find(({ length }) => countServing(roles) - length >= quorum);
         if (restarted === undefined) return;
         info(`restarts ${restarted.map(({ host }) => host).join(", ")}, so that a member that stays takes the lead`);
-        await Promise.all(restarted.map((member) => this.restart(member)));
+        await Promise.all(restarted.map((one) => this.restart(one)));
         const isSettled = (now: Roles): boolean =>
             [...now.values()].includes("leader") && countServing(now) >= countServing(roles);
         await pollUntil(ELECTION_SEC, readRoles, isSettled, { clock: this.clock });
+        await this.restartLeaving(member, restartsLeft - 1);
     }
 
     private restart({ host, connection, units }: LeavingMember): Promise<string> {

@@ -71,9 +71,13 @@ export class SimulatedHost {
         this.units.set(name, { isEnabled, process });
     }
 
-    public restart(name: string): void {
+    /** @param whileDown lets the other servers notice */
+    public restart(name: string, whileDown: () => void): void {
         const unit = this.units.get(name);
-        if (unit?.process !== undefined) unit.process = { files: new Map(this.files) };
+        if (unit?.process === undefined) return;
+        unit.process = undefined;
+        whileDown();
+        unit.process = { files: new Map(this.files) };
     }
 
     public boot(): void {

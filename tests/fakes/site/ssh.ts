@@ -82,7 +82,7 @@ class Login {
             );
         }
         const restarted = /systemctl try-restart (.*)/.exec(command)?.[1]?.match(/[\w-]+\.service/g);
-        for (const unit of restarted ?? []) host.restart(unit);
+        for (const unit of restarted ?? []) host.restart(unit, onChange);
         if (restarted || /\b(true|sh)'?$|systemctl show |journalctl /.test(command)) return "";
         throw new Error(`simulated hosts lack the command ${command}`);
     }

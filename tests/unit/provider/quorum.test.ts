@@ -87,6 +87,24 @@ describe("ZooKeeper", () => {
         await expect(change({ m1: "follower", m2: "leader", m3: "follower" })).resolves.toEqual([]);
     });
 
+    test("restarts a leaving leader again if it has won the election", async () => {
+        const members = [1, 2, 3, 4].map((id) => ({ name: `m${id}`, address: `192.0.2.${id}`, zone: "", id }));
+        const modes: Record<string, ServerMode> = { m1: "follower", m2: "follower", m3: "follower", m4: "leader" };
+        const runCommand = jest.fn((): Promise<string> => {
+            if (runCommand.mock.calls.length === 2) Object.assign(modes, { m3: "leader", m4: "follower" });
+            return Promise.resolve("");
+        });
+        const ensemble = new ZooKeeperEnsemble(zookeeper(modes));
+        const before = hostConfig("m1", { ...zookeeperService, members });
+        const leaving = [{ host: "m4", connection: before.connection, service: before.service, units: ["a.service"] }];
+        const config = hostConfig("m1", { ...zookeeperService, members: members.slice(0, 3) }, { leaving });
+        await new QuorumStrategy(ensemble, fakeClock(), undefined, { runCommand }).prepareChange({
+            ...prepared(config),
+            before,
+        });
+        expect(runCommand).toHaveBeenCalledTimes(2);
+    });
+
     test("takes the lead from the members that leave, all at once", async () => {
         const members = [1, 2, 3, 4, 5].map((id) => ({ name: `m${id}`, address: `192.0.2.${id}`, zone: "", id }));
         const modes: Record<string, ServerMode> = Object.fromEntries(members.map(({ name }) => [name, "follower"]));
