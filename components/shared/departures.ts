@@ -1,11 +1,16 @@
 /** Keeps the services that a run removes from getting in the way of its other changes. */
 import * as pulumi from "@pulumi/pulumi";
+import { confirms } from "../../common/consent";
 import { isRunFor, readRunContext } from "../../common/runContext";
 import type { CloseAgentsResult } from "../../provider/functions/closeAgents";
 import type { HostConfigArgs, MastersArgs } from "../../provider/sdk";
+import { GENERATIONS, isNewGeneration } from "../../site/change/secretChange";
 import { type Departures, findLeaving, planDepartures } from "../../site/deployed/departures";
-import type { PlacedService } from "../../site/deployed/resources";
+import { localName } from "../../site/deployed/place";
+import { GENERATED_SECRETS, type PlacedService } from "../../site/deployed/resources";
+import { agentPrincipal, principalSecret } from "../../site/plan/principals";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
+import type { GuardedRun, RunCheck } from "./guard";
 import { waitForRegistration } from "./outputs";
 import { findScope } from "./scope";
 import { readRecorded } from "./stackState";
@@ -38,6 +43,24 @@ export function findLeavingAgents(
     const planned = plan.pools.flatMap(({ agents }) => agents);
     const leaving = removesUndeclared() ? findLeaving("mesosAgent", planned, recorded) : [];
     return { leaving, departures: planDepartures(plan, leaving, recorded, new Date()) };
+}
+
+/** A leaving agent keeps its old credential, and the masters cannot drain an agent that they refuse. */
+export function guardAgentCredential({ plan, recorded, owner }: GuardedRun): RunCheck | undefined {
+    const name = principalSecret(agentPrincipal);
+    const before = GENERATED_SECRETS.list(recorded).find(({ resource }) => localName(resource) === name);
+    const after = { ...plan.secrets.find((secret) => secret.name === name) };
+    if (before === undefined || !GENERATIONS.some((one) => isNewGeneration(before.resource.inputs ?? {}, after, one)))
+        return undefined;
+    const hosts = findLeavingAgents(plan, owner).leaving.flatMap(({ host }) =>
+        confirms(plan, "forget", host) ? [] : host,
+    );
+    if (hosts.length === 0) return undefined;
+    const message = `${hosts.join(", ")}: an agent cannot be removed while ${name} is renewed, because the masters would refuse it before it is drained`;
+    return () =>
+        Promise.reject(
+            new pulumi.RunError(`${message}\n  fix: remove the agent and renew the secret in separate runs of up`),
+        );
 }
 
 /** A part of `Site`. */

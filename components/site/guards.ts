@@ -1,4 +1,5 @@
 /** The checks that a run must pass before it changes any host. */
+import { guardAgentCredential } from "../shared/departures";
 import type { Guard, GuardedRun, RunCheck } from "../shared/guard";
 import { guardHosts } from "../shared/hostGuard";
 import { warnAboutLostWork } from "../shared/lostWork";
@@ -14,7 +15,7 @@ import { guardVolumes } from "../shared/volumeGuard";
 const GUARDS: readonly (readonly Guard[])[] = [
     [guardHosts],
     [guardSecrets],
-    [guardVolumes, guardRemovals, warnAboutLostWork, guardPackages],
+    [guardAgentCredential, guardVolumes, guardRemovals, warnAboutLostWork, guardPackages],
 ];
 
 /** @returns undefined if there is nothing to check */

@@ -3,7 +3,7 @@ import { randomInt } from "node:crypto";
 import type { Connection } from "../../clients/ssh/connection";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { type Json, UNKNOWN } from "../../common/json";
-import { describeSecretRenewal } from "../../site/change/secretChange";
+import { describeSecretRenewal, GENERATIONS, isNewGeneration } from "../../site/change/secretChange";
 import { findUnreachable } from "../host/inspect";
 import type { Properties } from "../wire";
 import { checkThat, diffProperties, isWholeNumber, keptInState, type ResourceType, type State } from "./resource";
@@ -14,16 +14,11 @@ const ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789
 /** Shortest length accepted: 24 characters of 62 are 142 bits. */
 const MIN_LENGTH = 24;
 
-const GENERATIONS = ["generation", "ownGeneration"];
 const secretOutputs = [["value"], ["former", "value"]];
 
 export function generateSecret(length: number): string {
     return Array.from({ length }, () => ALPHABET[randomInt(ALPHABET.length)]).join("");
 }
-
-/** A generation that is removed from the stack file, or a first 1, keeps the value. */
-const isNewGeneration = (before: Properties, after: Properties, name: string): boolean =>
-    after[name] !== undefined && after[name] !== (before[name] ?? 1);
 
 function createState(id: string, { length = MIN_LENGTH }: Properties, preview: boolean): State {
     const value = preview ? UNKNOWN : generateSecret(Number(length));

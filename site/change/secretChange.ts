@@ -22,6 +22,15 @@ type Files = Readonly<Record<string, { readonly content: string }>>;
 const isChanged = (path: string, before: Files, after: Files): boolean =>
     before[path] !== undefined && after[path] !== undefined && before[path].content !== after[path].content;
 
+/** The inputs of a generated secret that renew it. */
+export const GENERATIONS = ["generation", "ownGeneration"];
+
+type Inputs = Readonly<Record<string, unknown>>;
+
+/** A generation that is removed from the stack file, or a first 1, keeps the value. */
+export const isNewGeneration = (before: Inputs, after: Inputs, name: string): boolean =>
+    after[name] !== undefined && after[name] !== (before[name] ?? 1);
+
 /** @returns undefined if a preview does not know the file yet, or if it was edited on the host */
 function readMasterSecret(principal: string, files: Files): string | undefined {
     try {
@@ -63,7 +72,7 @@ export function checkSecretsTogether(before: Files, after: Files, drains = false
             "SECRETS_TOGETHER",
             `secrets.generations.${secret}`,
             `${reason} requires that agents are drained, which is impossible while masters refuse them because of their new credential`,
-            { fix: "make one of the two changes, run up, then make the other" },
+            { fix: "make the two changes in separate runs of up" },
         ),
     ];
 }

@@ -57,7 +57,7 @@ test("the executors' key alone drains the agents; together with the agents' own 
     declare({ secrets: { generation: 2, generations: { "executor-key": 2 } } });
     expect(stack.preview()).toEqual({
         ok: false,
-        text: expect.stringContaining("make one of the two changes, run up, then make the other") as string,
+        text: expect.stringContaining("make the two changes in separate runs of up") as string,
     });
     declare({ secrets: { generations: { "executor-key": 2 } } });
     stack.deploy();

@@ -89,6 +89,16 @@ test("a leaving agent takes no tasks before an app is created, and again when it
     expect(existsSync(closed)).toBe(false);
 });
 
+test("an agent is not removed in the run that renews the agents' credential", () => {
+    declare({ "pools build hosts": ["bm4"], secrets: { generations: { "principal-agent": 2 } } });
+    expect(stack.up()).toEqual({
+        ok: false,
+        text: expect.stringMatching(/bm5: an agent cannot be removed while principal-agent is renewed/) as unknown,
+    });
+    expect(stack.done()).toEqual([]);
+    declare();
+});
+
 test("a confirmed change names the volume, and does not confirm the next run; an agent without volumes leaves unasked", async () => {
     const smaller = { ...LESS_MEMORY, "pools build hosts": ["bm4"] };
     declare({ ...smaller, confirm: "lab:volumes:bm4" });
