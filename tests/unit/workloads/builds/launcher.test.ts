@@ -40,6 +40,24 @@ afterEach(() => {
     delete process.env["HOST"];
 });
 
+test("a store that has moved stops the builds that report to its old address, and keeps those that wait", () => {
+    const open = (address: string): RunList => {
+        const list = new RunList(join(dir, "runs.json"), () => undefined);
+        list.jobs = launcherSchema.parse(settings).jobs;
+        list.followMove(address, 0);
+        return list;
+    };
+    const first = open("10.0.0.1:8731");
+    const [id] = [first.start({ job: JOB, cause: "request" }, 0), first.start({ job: JOB, cause: "request" }, 0)];
+    first.put({ job: JOB, id, createdMs: 0, cause: "request", task: { id: "t", state: "running", agentId: "a" } });
+    const listStopping = (address: string) => open(address).runs.map(({ isStopping }) => isStopping);
+    expect(listStopping("10.0.0.1:8731")).toEqual([undefined, undefined]);
+    expect(listStopping("10.0.0.2:8731")).toEqual([true, undefined]);
+    expect(open("10.0.0.2:8731").mishaps).toMatchObject([
+        { run: id, text: "was stopped, because the store has moved" },
+    ]);
+});
+
 describe("a schedule at 01:00 in Zurich", () => {
     const DAILY = "builds.daily.el9";
     /** Each call is a new process. @returns the times at which the runs of the list were created */

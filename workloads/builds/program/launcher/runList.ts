@@ -50,6 +50,8 @@ interface Saved {
     readonly mishaps: Mishap[];
     /** The jobs that have had a run. Version 1.4 lacks it. */
     readonly started?: readonly string[];
+    /** The store's address, to which the running builds report. Version 1.4 lacks it. */
+    readonly address?: string;
 }
 
 /** A host may be unreachable only briefly. */
@@ -145,6 +147,17 @@ export class RunList {
         if (run?.job !== job) return;
         if (run.task === undefined) this.remove(id);
         else this.put({ ...run, isStopping: true });
+    }
+
+    /** After a move of the store, the running builds would try its old address for half an hour, and hold up drains. */
+    public followMove(address: string, nowMs: number): void {
+        if (address === this.saved.address) return;
+        const stranded = this.saved.address === undefined ? [] : this.listActive().filter(({ task }) => task);
+        for (const { job, id } of stranded) {
+            this.stop(job, id);
+            this.noteMishap({ job, atMs: nowMs, text: "was stopped, because the store has moved", run: id });
+        }
+        this.save({ address });
     }
 
     /** Without those that were stopped on a lost host. */

@@ -130,6 +130,7 @@ export class StoreLauncher implements Launcher {
             this.subscriptionError = undefined;
         }
         if (access === undefined) return;
+        this.list.followMove(access.address, now());
         this.list.replaceLost(now(), (id) => this.findRecord(id)?.state);
         this.list.advance(now(), (name) => listRecords().some((run) => run.build === name && run.state === "running"));
         const isChanged = JSON.stringify(access) !== this.accessText;
