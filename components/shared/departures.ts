@@ -20,7 +20,7 @@ import { declaredDeployment } from "./volumeGuard";
 const removesUndeclared = (): boolean =>
     !isRunFor("repair") && !isRunFor("adopt") && !isRunFor("autoscale") && !readRunContext().resize;
 
-/** The input `leaving` of a quorum's members. */
+/** The input `leaving` of the members of a quorum, and of Marathon's servers. */
 export function findLeavingMembers(members: readonly HostSpec[], parent: pulumi.Resource): HostConfigArgs["leaving"] {
     const [first] = members;
     if (first === undefined || !removesUndeclared()) return undefined;

@@ -5,6 +5,7 @@ import type { HostSpec, LoginPlan, SchedulerPlan } from "../../site/plan/types";
 import type { IMesosMasters } from "../mesos/masters";
 import type { IZooKeeperEnsemble } from "../zookeeper/ensemble";
 import { createStateOwner } from "../zookeeper/stateOwner";
+import { findLeavingMembers } from "./departures";
 import { createHostConfig, hostDependencies, type SiteContext } from "./serviceHost";
 
 /** A Marathon or Metronome that can run apps or jobs, managed by this stack or not. */
@@ -36,6 +37,7 @@ export function createScheduler(
         driver: hasDriver ? programDigest("programs/driver/mesos-http-driver.jar") : undefined,
         stateOwner: credentialArgs(stateOwner, site),
         login: login && credentialArgs(login, site),
+        leaving: login && findLeavingMembers(members, parent),
     };
     const ready = members.map((member) =>
         createHostConfig(member, site, { parent, dependsOn }, { ...kindArgs, service: serviceArgs(member, site) }),

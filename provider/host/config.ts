@@ -25,7 +25,7 @@ export interface HostConfigInputs extends Omit<HostSpec, "files" | "protect"> {
     readonly driver?: string;
     /** For masters and schedulers: their password for ZooKeeper, before it was renewed for a lost server that is being removed. */
     readonly formerPassword?: string;
-    /** For the members of a quorum: those that this run removes. @default - none */
+    /** For the members of a quorum, and for Marathon: the servers that this run removes. @default - none */
     readonly leaving?: readonly LeavingMember[];
     /** For an agent: when a run last began to remove it. @default - none has */
     readonly removalBegun?: string;

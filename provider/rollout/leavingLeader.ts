@@ -26,6 +26,14 @@ interface Quorum {
 
 const countServing = (roles: Roles): number => [...roles.values()].filter(isServing).length;
 
+export function restartMember(
+    ssh: Pick<Ssh, "runCommand">,
+    { host, connection, units }: LeavingMember,
+): Promise<string> {
+    const options = { step: "give up the lead", stdin: "", timeoutSec: RESTART_SEC };
+    return ssh.runCommand(host, connection, `systemctl try-restart ${units.map(quoteForShell).join(" ")}`, options);
+}
+
 export class LeavingLeader {
     private handOver: Promise<void> | undefined;
 
@@ -62,20 +70,10 @@ export class LeavingLeader {
         const restarted = [all, [leader]].find(({ length }) => countServing(roles) - length >= quorum);
         if (restarted === undefined) return;
         info(`restarts ${restarted.map(({ host }) => host).join(", ")}, so that a member that stays takes the lead`);
-        await Promise.all(restarted.map((one) => this.restart(one)));
+        await Promise.all(restarted.map((one) => restartMember(this.ssh, one)));
         const isSettled = (now: Roles): boolean =>
             [...now.values()].includes("leader") && countServing(now) >= countServing(roles);
         await pollUntil(ELECTION_SEC, readRoles, isSettled, { clock: this.clock });
         await this.restartLeaving(member, restartsLeft - 1);
-    }
-
-    private restart({ host, connection, units }: LeavingMember): Promise<string> {
-        const options = { step: "give up the lead", stdin: "", timeoutSec: RESTART_SEC };
-        return this.ssh.runCommand(
-            host,
-            connection,
-            `systemctl try-restart ${units.map(quoteForShell).join(" ")}`,
-            options,
-        );
     }
 }

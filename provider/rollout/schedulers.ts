@@ -1,6 +1,7 @@
 /** Changes Marathon, Metronome and our own frameworks: one server at a time, the leader last. Their tasks keep running. */
 import type { Framework, MesosClient } from "../../clients/mesos/client";
 import type { SchedulerClient, SchedulerHealth } from "../../clients/schedulerHealth";
+import type { Ssh } from "../../clients/ssh/ssh";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
 import { type Clock, realClock } from "../../common/clock";
 import { adviseConsent } from "../../common/consent";
@@ -15,6 +16,7 @@ import type { EmptyQuorumGate } from "../gate/emptyQuorum";
 import { requireKnown } from "../gate/unknown";
 import type { HostConfigInputs } from "../host/config";
 import { listVolumes } from "../volumes/inventory";
+import { restartMember } from "./leavingLeader";
 import { planQuorumWaves, type Role } from "./order";
 import { describeRestarts, healthError, joinPreview, type PreparedHost, type Strategy, waitForHost } from "./strategy";
 import { closeZooKeeperState, lockOutFormerServers, shareZooKeeperState } from "./zookeeperState";
@@ -40,6 +42,7 @@ export class SchedulerStrategy implements Strategy {
         private readonly zookeeper: ZooKeeperClient,
         private readonly clock: Clock = realClock,
         private readonly startGate?: EmptyQuorumGate,
+        private readonly ssh?: Pick<Ssh, "runCommand">,
     ) {}
 
     /** A server forwards the question to the leader, which may still have the previous password. */
@@ -109,18 +112,34 @@ export class SchedulerStrategy implements Strategy {
         return [];
     }
 
+    /** A leaving server keeps the old password until the end of the run. After a restart, it is the last in line for the lead. */
+    private async restartLeaving({ config: { leaving = [] }, info, warn }: PreparedHost): Promise<void> {
+        const { ssh } = this;
+        if (ssh === undefined) return;
+        info(`restarts ${leaving.map(({ host }) => host).join(", ")}, which may lead with the old password`);
+        await Promise.all(
+            leaving.map((member) => restartMember(ssh, member).catch((error: unknown) => warn(firstLine(error)))),
+        );
+    }
+
     public async waitUntilHealthy(host: PreparedHost): Promise<void> {
         const { config } = host;
         const { healthTimeoutSec } = config.rollout;
         const { kind, members } = serviceOf(config);
         const address = members.find(({ name }) => name === host.host)?.address;
         let problem = "it does not answer";
+        let mayLeaverLead = (config.leaving ?? []).length > 0;
         const findLeader = async (): Promise<string | undefined> => {
             // The old leader writes with the old password until it ends, and the new one must read that too.
             await shareZooKeeperState(this.zookeeper, host);
             const health = address && (await this.readHealth(config, address));
             if (!health) return undefined;
             problem = "it knows no leader";
+            if (health.isRefused === true && mayLeaverLead) {
+                mayLeaverLead = false;
+                await this.restartLeaving(host);
+                return undefined;
+            }
             return health.leader ?? ((await this.cannotReachLeader(host, health)) ? "" : undefined);
         };
         const leader = await waitForHost(

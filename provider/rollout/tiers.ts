@@ -73,7 +73,7 @@ export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfi
                     clients.ssh,
                 ),
             leader: (_, startGate) =>
-                new SchedulerStrategy(clients.schedulers, connectMesos, zookeeper, realClock, startGate),
+                new SchedulerStrategy(clients.schedulers, connectMesos, zookeeper, realClock, startGate, clients.ssh),
             agent: () => new AgentStrategy(connectMesos, agentWork, gate, realClock, clients.agentTester),
             independent: () => accessStrategy(clients.access),
             timer: timerStrategy,

@@ -83,7 +83,7 @@ export interface HostConfigArgs extends Omit<HostSpec, "files" | "protect" | "mo
      * @secret
      */
     readonly formerPassword?: pulumi.Input<string | undefined>;
-    /** For the members of a quorum: those that this run removes. One that leads is restarted. @default - none */
+    /** For the members of a quorum, and for Marathon: the servers that this run removes. One that leads is restarted. @default - none */
     readonly leaving?: readonly LeavingMemberArgs[];
     /** For an agent: when a run last began to remove it. A change lets it take tasks again. @default - none has */
     readonly removalBegun?: string;

@@ -177,6 +177,22 @@ test("a server that joins while the password changes, or while TLS begins, is he
     expect(secure.messages).toEqual(waits);
 });
 
+test("a leaving server that leads with the old password is restarted, and one that stays takes the lead", async () => {
+    const commands: string[] = [];
+    const runCommand = (host: string, _: unknown, command: string) =>
+        Promise.resolve(String(commands.push(`${host}: ${command}`)));
+    const refused = { leader: undefined, isRefused: true };
+    const client = { getHealth: () => Promise.resolve(commands.length === 0 ? refused : serving["10.0.0.1"]) };
+    const clock = { now: () => 0, sleep: () => Promise.resolve() };
+    const strategy = new SchedulerStrategy(client, () => ({}) as MesosClient, {} as ZooKeeperClient, clock, undefined, {
+        runCommand,
+    });
+    const leaving = [{ host: "m4", connection: hostConfig("m1", service).connection, service, units: ["marathon"] }];
+    const { one, messages } = prepared("m1", { config: hostConfig("m1", service, { leaving }) });
+    await strategy.waitUntilHealthy(one);
+    expect([commands, messages.at(-1)]).toEqual([["m4: systemctl try-restart marathon"], "stands by; m2 leads"]);
+});
+
 test("both passwords open the state in ZooKeeper from before the change until the server is healthy", async () => {
     const shared: string[] = [];
     const share: ZooKeeperClient["shareOwnership"] = ({ path, servers }, owners) =>
