@@ -1,7 +1,7 @@
 /** `init --from-hosts`: the stack file of a cluster that already runs. */
+import pLimit from "p-limit";
 import { Document, isScalar, visit } from "yaml";
 import { openSsh } from "../../clients/ssh/ssh";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UserError } from "../../common/errors";
 import { runOnHost } from "../../provider/host/library";
 import { proposeSite, type SurveyedHost } from "../../site/takeover/proposal";
@@ -25,11 +25,11 @@ export async function surveyHosts({
     privateKeyFile,
     knownHostsFile,
 }: SiteAnswers): Promise<SurveyedHost[]> {
-    const limit = new ConcurrencyLimit(MAX_CONNECTIONS);
+    const limit = pLimit(MAX_CONNECTIONS);
     const results = await Promise.allSettled(
         [...new Set([...masters, ...agents])].map(async (address) => {
             const connection = { address, user, privateKeyFile, knownHostsFile };
-            const found = await limit.run(() => runOnHost(openSsh, address, connection, survey));
+            const found = await limit(() => runOnHost(openSsh, address, connection, survey));
             return { ...(found as SurveyedHost), address };
         }),
     );

@@ -1,6 +1,6 @@
 /** Reads which operating systems the hosts of a new site run. */
+import pLimit from "p-limit";
 import { openSsh, type Ssh } from "../../clients/ssh/ssh";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { firstLine } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
 import type { SiteAnswers } from "./answers";
@@ -29,7 +29,7 @@ export async function surveySystems(
     { user, privateKeyFile, knownHostsFile }: Pick<SiteAnswers, "user" | "privateKeyFile" | "knownHostsFile">,
     ssh: Pick<Ssh, "runCommand"> = openSsh,
 ): Promise<SystemSurvey> {
-    const limit = new ConcurrencyLimit(MAX_CONNECTIONS);
+    const limit = pLimit(MAX_CONNECTIONS);
     const options = { step: "read its system", stdin: "", timeoutSec: 30 };
     const warnings: string[] = [];
     const readHost = async (address: string) => {
@@ -43,7 +43,7 @@ export async function surveySystems(
             return [];
         }
     };
-    const hosts = (await Promise.all(addresses.map((address) => limit.run(() => readHost(address))))).flat();
+    const hosts = (await Promise.all(addresses.map((address) => limit(() => readHost(address))))).flat();
     for (const [title, same] of groupBy(
         hosts.filter(({ system }) => !hasRepository(system)),
         (host) => host.title,

@@ -1,8 +1,8 @@
 /** JSON over HTTP or HTTPS to a group of servers with one leader. Requests are repeated while the leader changes. */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
+import pLimit from "p-limit";
 import { sendChange } from "../../common/changeTracker";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UnreachableError, UserError } from "../../common/errors";
 import { joinUrl } from "../../common/formats/url";
 import { authorizationHeader } from "../credential";
@@ -97,7 +97,7 @@ export class HttpGroup {
     /** Last time that a request waited in vain for a leader, milliseconds since 1970. */
     private givenUpAt = 0;
     private hasAnswered = false;
-    private readonly limit = new ConcurrencyLimit(MAX_PARALLEL_REQUESTS);
+    private readonly limit = pLimit(MAX_PARALLEL_REQUESTS);
 
     public constructor(
         private readonly name: string,
@@ -224,7 +224,7 @@ export class HttpGroup {
             return this.requestOnce(method, this.resolveUrl(path, server), body, this.timeouts.answerMs);
         };
         try {
-            const response = await this.limit.run(() => (method === "GET" ? send() : sendChange(send)));
+            const response = await this.limit(() => (method === "GET" ? send() : sendChange(send)));
             if (!this.isLeaderless(response, method)) return response;
             this.leaveServer(server);
             return {

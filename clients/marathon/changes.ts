@@ -1,6 +1,6 @@
 /** Sends changes to Marathon. They wait for the deployments of others, and replace this stack's own unfinished ones. */
+import pLimit from "p-limit";
 import * as z from "zod";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { quoteForShell } from "../../common/formats/shell";
 import { pollUntil } from "../../common/poll";
 import { optionalText } from "../answer";
@@ -76,7 +76,7 @@ export function parseAccepted({ headers, body }: HttpResponse): Accepted {
 }
 
 export class ChangeSender {
-    private readonly limit = new ConcurrencyLimit(MAX_PARALLEL_CHANGES);
+    private readonly limit = pLimit(MAX_PARALLEL_CHANGES);
 
     public constructor(
         private readonly http: HttpGroup,
@@ -88,7 +88,7 @@ export class ChangeSender {
     public async sendChange(change: Change): Promise<Accepted | undefined> {
         const { action, method, path, body, log, own, findEffect } = change;
         const send = (isForced: boolean): Promise<HttpResponse> =>
-            this.limit.run(() => this.http.requestJson(method, addForce(path, isForced), body, findEffect));
+            this.limit(() => this.http.requestJson(method, addForce(path, isForced), body, findEffect));
         let hasLogged = false;
         const attempt = async (isForced = false): Promise<{ answer: HttpResponse; obstacle?: Obstacle }> => {
             const answer = await send(isForced);

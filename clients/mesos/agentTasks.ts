@@ -1,5 +1,5 @@
 /** The tasks of a few agents. A master cannot select tasks by agent or by app, and its whole list has 2 kB for each. */
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import pLimit from "p-limit";
 import type { AgentClient } from "./agent";
 import { readAgent } from "./agentList";
 import type { MasterPages } from "./messages";
@@ -9,7 +9,7 @@ import type { TaskListing } from "./tasks";
 export const MAX_AGENTS_OF_SMALL_SITE = 200;
 
 /** Behind a bastion, a request may take a process. */
-export const agentRequests = new ConcurrencyLimit(32);
+export const limitAgentRequests = pLimit(32);
 
 export type ListedAgent = TaskListing["agents"][number];
 
@@ -23,7 +23,7 @@ export async function readAgentTasks(
         const registered = await readAgent(masters, id);
         if (registered === undefined) return [];
         const agent = { id, hostname: registered.hostname, address: registered.address, port: registered.port };
-        return [{ ...(await agentRequests.run(() => connect(agent).listTasks())), agents: [agent] }];
+        return [{ ...(await limitAgentRequests(() => connect(agent).listTasks())), agents: [agent] }];
     };
     const listings = (await Promise.all(Array.from(new Set(agentIds), (id) => read(id).catch(() => [])))).flat();
     return {

@@ -1,6 +1,6 @@
 /** The operator API of Mesos, as far as the provisioner uses it: leader, agents, frameworks and tasks. */
+import pLimit from "p-limit";
 import { noteChange } from "../../common/changeTracker";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UnreachableError, UserError } from "../../common/errors";
 import { SharedReads } from "../../common/sharedReads";
 import { pollUntil } from "../../common/poll";
@@ -8,7 +8,7 @@ import type { Credential } from "../credential";
 import { RequestError } from "../http/request";
 import { AgentClient } from "./agent";
 import { readAgent } from "./agentList";
-import { agentRequests, MAX_AGENTS_OF_SMALL_SITE } from "./agentTasks";
+import { limitAgentRequests, MAX_AGENTS_OF_SMALL_SITE } from "./agentTasks";
 import { type Leader, LeaderFinder, type MasterAddress } from "./leader";
 import { changeInTurn, getWindows, type Window, withoutMachine } from "./maintenance";
 import { type MasterHealth, type Pings, readMasterHealth, readPings } from "./masterHealth";
@@ -85,7 +85,7 @@ type LeaderResponse = MesosResponse & Pick<Leader, "master">;
 
 export class HttpMesosClient implements MesosClient, OperatorApi {
     private readonly leaders: LeaderFinder;
-    private readonly calls = new ConcurrencyLimit(MAX_PARALLEL_CALLS);
+    private readonly limit = pLimit(MAX_PARALLEL_CALLS);
     private readonly reads = new SharedReads<unknown>();
     private lastAgents: readonly Agent[] = [];
 
@@ -113,7 +113,7 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
     private askLeader(request: MesosRequest, isRead: boolean): Promise<LeaderResponse> {
         // From now on, or the calls in the queue would wait for the same recovery one after the other.
         const deadline = Date.now() + RECOVERY_MS;
-        return this.calls.run(() => this.askLeaderUntil(deadline, { ...request, mayTakeLong: isRead }, isRead));
+        return this.limit(() => this.askLeaderUntil(deadline, { ...request, mayTakeLong: isRead }, isRead));
     }
 
     private async askLeaderUntil(deadline: number, request: MesosRequest, isRead: boolean): Promise<LeaderResponse> {
@@ -205,7 +205,7 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
         const listed = this.lastAgents.find(({ id }) => id === agentId);
         if (listed?.endpoint === undefined) return undefined;
         const agent = new AgentClient({ host: listed.hostname, ...listed.endpoint }, this.operator, this.options);
-        const { tasks, frameworks } = await agentRequests.run(() => agent.listTasks("held"));
+        const { tasks, frameworks } = await limitAgentRequests(() => agent.listTasks("held"));
         return tasks.filter((task) => task.agentId === agentId).map((task) => toHeldTask(task, frameworks));
     }
 

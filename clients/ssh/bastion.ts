@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import pLimit from "p-limit";
 import { asOptions, type Bastion, CONNECT_TIMEOUT_SEC, formatFile, formatForward } from "./arguments";
 import { privateFolder } from "./privateFolder";
 import { startSocksProxy } from "./socks";
@@ -25,7 +25,7 @@ const IDLE_SEC = 30;
 /** For several hops, each of which may be slow. */
 const LOGIN_TIMEOUT_MS = 3 * CONNECT_TIMEOUT_SEC * 1000;
 /** By default, sshd starts to refuse logins when ten are under way (MaxStartups), and other people use the bastion too. */
-const separateLogins = new ConcurrencyLimit(4);
+const limitSeparateLogins = pLimit(4);
 /** It then closes the connection. Each step of `setup` is a process with a login of its own, so those are tried again. */
 const DROPPED = /^Connection (closed|reset) by /;
 const MAX_ATTEMPTS = 6;
@@ -197,6 +197,6 @@ export function testForward(bastion: Bastion, host: string, port: number, waitMs
             });
             child.on("error", () => finish({ kind: "unknown" })).on("close", () => finish({ kind: "unknown" }));
         };
-        void separateLogins.run(() => new Promise<void>(run));
+        void limitSeparateLogins(() => new Promise<void>(run));
     });
 }

@@ -2,7 +2,7 @@
 import { connect, isIP } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect as connectTls, type ConnectionOptions, type TLSSocket } from "node:tls";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import pLimit from "p-limit";
 import { SilenceTimer } from "../../common/silenceTimer";
 import type { Route } from "./connection";
 import { listWays, prepareWays } from "./route";
@@ -33,8 +33,8 @@ export function dialPort(address: string, port: number, route: Route | undefined
 }
 
 /** A process may have 1,024 file descriptors. A tunnel takes up to three, and as many in the shared login. */
-const directProbes = new ConcurrencyLimit(192);
-const tunnelledProbes = new ConcurrencyLimit(64);
+const directProbes = pLimit(192);
+const tunnelledProbes = pLimit(64);
 
 export interface ProbedPort {
     readonly address: string;
@@ -45,7 +45,8 @@ export interface ProbedPort {
 /** Any number of probes may be asked for at once: they take turns. */
 export async function probeInTurn<T>({ address, port, route }: ProbedPort, probe: () => Promise<T>): Promise<T> {
     await prepareWays(address, route);
-    return (isDirect(address, port, route) ? directProbes : tunnelledProbes).run(probe);
+    const limit = isDirect(address, port, route) ? directProbes : tunnelledProbes;
+    return limit(probe);
 }
 
 /**

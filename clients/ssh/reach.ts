@@ -1,7 +1,7 @@
 /** Tells a service that is down from one that this machine cannot reach. */
 import { once } from "node:events";
 import { connect } from "node:net";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import pLimit from "p-limit";
 import type { Bastion } from "./arguments";
 import { BastionError, chooseGateway, shareLogin, testForward } from "./bastion";
 import { type Connection, sshAddressOf } from "./connection";
@@ -18,7 +18,7 @@ export type Reach =
 
 /** A little longer than Linux searches for a host on its own network. */
 const WAIT_MS = 3500;
-const tests = new ConcurrencyLimit(32);
+const limitTests = pLimit(32);
 
 /** Told from an accepted connection by its identity. */
 const REFUSED: Reach = { kind: "reached" };
@@ -84,7 +84,7 @@ export async function testReach(connection: Connection, port: number): Promise<R
     const { address } = connection;
     const sshAddress = sshAddressOf(connection);
     await Promise.all([prepareWays(address, connection), prepareWays(sshAddress, connection)]);
-    const [service, sshd] = await tests.run(() =>
+    const [service, sshd] = await limitTests(() =>
         Promise.all([testPort(connection, address, port), testPort(connection, sshAddress, connection.port ?? 22)]),
     );
     if (service.kind !== "silent" || sshd.kind !== "reached") return service;

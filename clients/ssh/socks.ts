@@ -42,7 +42,8 @@ function formatRequest(host: string, port: number): Buffer {
 }
 
 /**
- * OpenSSH replies when the bastion has connected, and closes the socket without a reply if that fails.
+ * OpenSSH replies when the bastion has connected, and closes the socket without a reply if that fails. The package `socks` does not
+ * fit: it resumes the socket by itself, and reports a missing proxy like a refusal.
  *
  * @param path of the proxy's socket
  * @param signal closes the socket

@@ -1,7 +1,7 @@
 /** What the user's own SSH configuration says about the way to a host, as `ssh -G` prints it. */
 import { execFile, spawnSync } from "node:child_process";
 import { readFile } from "node:fs/promises";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import pLimit from "p-limit";
 import { wildcardPattern } from "../../common/formats/pattern";
 import type { Connection } from "./connection";
 
@@ -23,7 +23,7 @@ const TIMEOUT_MS = 10_000;
 const proxies = new Map<string, ConfiguredProxy | undefined>();
 /** By the same keys, also while ssh still runs. */
 const questions = new Map<string, Promise<ConfiguredProxy | undefined>>();
-const processes = new ConcurrencyLimit(8);
+const limitProcesses = pLimit(8);
 
 /** After so many hosts, those that match the same patterns share an answer. */
 const MAX_SINGLE_HOSTS = 32;
@@ -97,7 +97,7 @@ export function readProxySync(destination: Destination): ConfiguredProxy | undef
 
 function runSsh(args: readonly string[]): Promise<{ stdout: string; stderr: string }> {
     const options = { timeout: TIMEOUT_MS, env: process.env };
-    return processes.run(
+    return limitProcesses(
         () =>
             new Promise((resolve) =>
                 execFile("ssh", args, options, (_, stdout, stderr) => resolve({ stdout, stderr })),

@@ -7,7 +7,7 @@
  * This delays registrations and adds no dependencies: those would stay in the state and determine the order of a later `destroy`.
  */
 import type * as pulumi from "@pulumi/pulumi";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import pLimit from "p-limit";
 import { groupBy } from "../../common/groupBy";
 import { waitForRegistration } from "./outputs";
 
@@ -151,7 +151,7 @@ export class Turns {
                 });
             const repaired = Promise.all(down.map((machine) => this.waitUntilHealthy(machine)));
             if (isQuorum) quorumEnds.push(repaired);
-            const limit = new ConcurrencyLimit(members[0].maxUnavailable);
+            const limit = pLimit(members[0].maxUnavailable);
             for (const machine of running) {
                 const isOutdated = machine.condition === "outdated";
                 // Members that are down may need the others, and the bastion, to become healthy.
@@ -159,7 +159,7 @@ export class Turns {
                     !isQuorum || (isOutdated && !machine.isBastion && !machine.isIdle) ? [repaired] : [];
                 if (!isQuorum && isOutdated) before.push(...quorumEnds);
                 const start = new Promise((resolve) => {
-                    const end = limit.run(async () => {
+                    const end = limit(async () => {
                         resolve(await Promise.all(before));
                         await this.waitUntilHealthy(machine);
                     });

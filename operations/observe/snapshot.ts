@@ -2,7 +2,7 @@
 import type { MarathonClient } from "../../clients/marathon/client";
 import { askBalancers, type BalancerAnswer } from "../../clients/marathon/serving";
 import { type AgentList, readAgentList } from "../../clients/mesos/agentList";
-import { agentRequests } from "../../clients/mesos/agentTasks";
+import { limitAgentRequests } from "../../clients/mesos/agentTasks";
 import type { HttpMesosClient } from "../../clients/mesos/client";
 import { getFrameworks } from "../../clients/mesos/operator";
 import { readRoles } from "../../clients/mesos/state";
@@ -93,7 +93,7 @@ export class Snapshot {
     public async readDownAmong(agentIds: readonly string[]): Promise<FindDown | undefined> {
         const ids = [...new Set(agentIds)];
         if (ids.length > Math.max(MAX_SINGLE_AGENTS, this.declared.size * MAX_SINGLE_SHARE)) return this.readDown();
-        return Promise.all(ids.map((id) => agentRequests.run(() => readAgentList(this.servers.masters, { id })))).then(
+        return Promise.all(ids.map((id) => limitAgentRequests(() => readAgentList(this.servers.masters, { id })))).then(
             (lists) => this.createFindDown(lists),
             () => undefined,
         );

@@ -1,5 +1,5 @@
 /** Asks the same of up to thousands of hosts. */
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import pLimit from "p-limit";
 
 export const SAMPLE_SIZE = 64;
 /** The clients have limits of their own. This one keeps their queues short for other requests. */
@@ -31,9 +31,9 @@ export async function sweepHosts<T, R>(
 ): Promise<Map<T, R>> {
     const results = new Map<T, R>();
     const progress = { title, total: items.length, done: 0 };
-    const limit = new ConcurrencyLimit(MAX_PARALLEL);
+    const limit = pLimit(MAX_PARALLEL);
     const askOne = async (item: T): Promise<R> => {
-        const result = await limit.run(() => ask(item));
+        const result = await limit(() => ask(item));
         results.set(item, result);
         progress.done++;
         return result;

@@ -1,5 +1,5 @@
 /** Reboots hosts in their order, until all are done or one fails. */
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import pLimit from "p-limit";
 import { HostUnreachableError, UserError } from "../../common/errors";
 import type { HostConfigDependencies } from "../../provider/resources/hostConfig";
 import type { DeployedHost } from "./hosts";
@@ -23,7 +23,7 @@ export const isSuccess = ({ result }: HostResult): boolean => !["unreachable", "
 export class RebootRun {
     private readonly results = new Map<string, HostResult>();
     private readonly phases = new Map<string, Phase | undefined>();
-    private readonly limit = new ConcurrencyLimit(MAX_CONNECTIONS);
+    private readonly limit = pLimit(MAX_CONNECTIONS);
 
     public constructor(
         private readonly hosts: readonly DeployedHost[],
@@ -74,7 +74,7 @@ export class RebootRun {
     }
 
     private async inspectAll(): Promise<void> {
-        await Promise.all(this.hosts.map((host) => this.limit.run(() => this.attempt(host, () => this.inspect(host)))));
+        await Promise.all(this.hosts.map((host) => this.limit(() => this.attempt(host, () => this.inspect(host)))));
     }
 
     /** @returns the hosts that would reboot together, if no leader changed meanwhile */
@@ -109,6 +109,6 @@ export class RebootRun {
     /** So that the same command starts from the beginning next time. */
     private async forgetProgress(): Promise<void> {
         const reached = this.hosts.filter(({ name }) => this.phases.has(name));
-        await Promise.all(reached.map((host) => this.limit.run(() => this.rebooter.stepsOf(host).forgetProgress())));
+        await Promise.all(reached.map((host) => this.limit(() => this.rebooter.stepsOf(host).forgetProgress())));
     }
 }

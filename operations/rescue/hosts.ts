@@ -1,11 +1,11 @@
 /** Runs `mesos_rescue.py` on hosts through SSH. The program is sent with each call: nothing needs to be installed there. */
 import { deflateSync } from "node:zlib";
+import pLimit from "p-limit";
 import { SSH_FAILED, type SshResult } from "../../clients/ssh/command";
 import { diagnoseFailure } from "../../clients/ssh/login";
 import { pythonCommand } from "../../clients/ssh/python";
 import { runInSession } from "../../clients/ssh/pythonSession";
 import { startCommand } from "../../clients/ssh/ssh";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UserError } from "../../common/errors";
 import { askTwice } from "../../common/lookup";
 import { failureReason } from "../../common/process";
@@ -103,8 +103,8 @@ async function readAnswer(
 
 /** Works on many hosts, a few at a time. */
 export function runOnEach<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
-    const limit = new ConcurrencyLimit(MAX_CONNECTIONS);
-    return Promise.all(items.map((item) => limit.run(() => work(item))));
+    const limit = pLimit(MAX_CONNECTIONS);
+    return Promise.all(items.map((item) => limit(() => work(item))));
 }
 
 async function inspectMember(member: Member): Promise<[string, HostState]> {

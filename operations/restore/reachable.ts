@@ -1,9 +1,9 @@
 /** Finds the services whose hosts can be reached. A refresh would wait for the others and then fail. */
 import { once } from "node:events";
+import pLimit from "p-limit";
 import { nameOf } from "../../clients/pulumiUrn";
 import { type Connection, sshAddressOf } from "../../clients/ssh/connection";
 import { dialPort, prepareWays, timeoutVia } from "../../clients/ssh/dial";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { qualifyName } from "../../site/deployed/record";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec } from "../../site/plan/types";
@@ -38,10 +38,10 @@ export async function findSilentHosts({ plan }: RescueSite): Promise<string[]> {
     const services = listServices(plan).filter(({ offline }) => offline !== true);
     const connections = new Map(services.map(({ host, connection }) => [host, connection]));
     for (const { host } of plan.instances) connections.delete(host);
-    const limit = new ConcurrencyLimit(MAX_CONNECTIONS);
+    const limit = pLimit(MAX_CONNECTIONS);
     const answers = await Promise.all(
         [...connections.values()].map((connection) =>
-            limit.run(async () => !hasPlaceholder(connection.address) && isReachable(connection)),
+            limit(async () => !hasPlaceholder(connection.address) && isReachable(connection)),
         ),
     );
     return [...connections.keys()].filter((_, index) => answers[index] !== true);
@@ -82,11 +82,11 @@ export async function findReachableServices(site: RescueSite, { resources }: Sta
     }));
     // The connection to a host that has left the site is only in the state.
     const connections = new Map([...recorded, ...planned].map(({ host, connection }) => [host, connection]));
-    const limit = new ConcurrencyLimit(MAX_CONNECTIONS);
+    const limit = pLimit(MAX_CONNECTIONS);
     const silent = new Set<string>();
     await Promise.all(
         Array.from(connections, async ([host, connection]) => {
-            const ask = (): Promise<boolean> => limit.run(() => isReachable(connection));
+            const ask = (): Promise<boolean> => limit(() => isReachable(connection));
             if (!(await ask()) && !(await ask())) silent.add(host);
         }),
     );

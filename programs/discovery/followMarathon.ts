@@ -1,8 +1,8 @@
 /** Follows the apps of Marathon. It reads them after each event, and regularly if there are no events. */
 import { setTimeout as sleep } from "node:timers/promises";
+import pLimit from "p-limit";
 import { EventStream } from "../../clients/http/eventStream";
 import { type Endpoint, HttpGroup } from "../../clients/http/group";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { firstLine } from "../../common/errors";
 import { parseServices, type Service } from "./services";
 import { watchLeader } from "./watchLeader";
@@ -59,7 +59,7 @@ async function readOnEvents(
 export function followMarathon(options: FollowOptions): () => void {
     const { endpoint, agents, onServices, log } = options;
     const stop = new AbortController();
-    const inTurn = new ConcurrencyLimit(1);
+    const inTurn = pLimit(1);
     const readings = { begun: 0, used: 0 };
     let services = options.known ?? [];
     let failure: string | undefined;
@@ -74,7 +74,7 @@ export function followMarathon(options: FollowOptions): () => void {
             if (status !== 200) throw new Error(`HTTP ${status} for GET ${APPS}`);
             services = parseServices(body, services, agents);
             readings.used = reading;
-            await inTurn.run(async () => onServices(services));
+            await inTurn(async () => onServices(services));
             if (failure !== undefined) log("Marathon is available again");
             failure = undefined;
             return true;

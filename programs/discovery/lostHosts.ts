@@ -1,6 +1,6 @@
 /** Notices agents that have fallen silent. Mesos needs a minute and a half for that, and ten minutes under a new leader. */
 import { connect } from "node:net";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import pLimit from "p-limit";
 import type { Service } from "./services";
 
 /** Allows for one lost packet. */
@@ -23,7 +23,7 @@ function probeHost(host: string, port: number): Promise<boolean> {
 export class LostHosts {
     /** Whether each address answers. One that never has is missing: it may be behind a firewall. */
     private answers = new Map<string, boolean>();
-    private readonly limit = new ConcurrencyLimit(MAX_PROBES);
+    private readonly limit = pLimit(MAX_PROBES);
 
     public constructor(
         private readonly ports: readonly number[],
@@ -40,7 +40,7 @@ export class LostHosts {
             const isUp = (await Promise.all(this.ports.map((port) => this.probe(address, port)))).includes(true);
             if (isUp || before.has(address)) answers.set(address, isUp);
         };
-        await Promise.all([...addresses].map((address) => this.limit.run(() => probeAddress(address))));
+        await Promise.all([...addresses].map((address) => this.limit(() => probeAddress(address))));
         this.answers = answers;
         return [...answers].some(([address, isUp]) => isUp !== (before.get(address) ?? true));
     }

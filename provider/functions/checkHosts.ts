@@ -1,8 +1,8 @@
 /** Tells a program whether the hosts that it adds are what it declares: machines of their own, with their addresses. Changes nothing. */
 import { isIPv4 } from "node:net";
+import pLimit from "p-limit";
 import type { Connection } from "../../clients/ssh/connection";
 import type { Ssh } from "../../clients/ssh/ssh";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { HostError } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
 import { asString } from "../../common/json";
@@ -53,7 +53,7 @@ export const listOtherConnections = (leaving: {
 
 /** Leaves out the hosts that cannot be asked. Other checks report those, and a later run asks again. */
 async function identify(ssh: Ssh, hosts: readonly CheckedHost[]): Promise<Identified[]> {
-    const limit = new ConcurrencyLimit(MAX_CONNECTIONS);
+    const limit = pLimit(MAX_CONNECTIONS);
     const counts = { answered: 0, silent: 0 };
     const ask = async (one: CheckedHost): Promise<Identified[]> => {
         // Without a way to the site, a preview must not wait for each of its hosts.
@@ -71,7 +71,7 @@ async function identify(ssh: Ssh, hosts: readonly CheckedHost[]): Promise<Identi
             return [];
         }
     };
-    return (await Promise.all(hosts.map((one) => limit.run(() => ask(one))))).flat();
+    return (await Promise.all(hosts.map((one) => limit(() => ask(one))))).flat();
 }
 
 /** A site may have thousands of hosts, so only those are asked that can be one of the changing machines. */

@@ -1,7 +1,7 @@
 /** Tells a program on which hosts its software cannot be installed. Changes nothing. */
 import { existsSync } from "node:fs";
+import pLimit from "p-limit";
 import { resolveLocalPath } from "../../clients/localPath";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { HostError } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
 import { asString } from "../../common/json";
@@ -39,7 +39,7 @@ async function simulateAll(
     simulator: Pick<InstallationSimulator, "simulate">,
     installations: readonly Installation[],
 ): Promise<HostFinding[]> {
-    const limit = new ConcurrencyLimit(MAX_HOSTS_AT_ONCE);
+    const limit = pLimit(MAX_HOSTS_AT_ONCE);
     const counts = { answered: 0, silent: 0 };
     const simulate = async (installation: Installation): Promise<HostFinding[]> => {
         const { host } = installation;
@@ -56,7 +56,7 @@ async function simulateAll(
             return [{ host, level: "unchecked", text: error.reason }];
         }
     };
-    return (await Promise.all(installations.map((one) => limit.run(() => simulate(one))))).flat();
+    return (await Promise.all(installations.map((one) => limit(() => simulate(one))))).flat();
 }
 
 const findMissingFiles = (uploads: readonly Upload[]): HostFinding[] =>

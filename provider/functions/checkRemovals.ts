@@ -1,6 +1,6 @@
 /** Tells a program which of the hosts that it removes are down. A preview runs no deletion, so nothing else would find that. */
+import pLimit from "p-limit";
 import type { Ssh } from "../../clients/ssh/ssh";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { isRunFor } from "../../common/runContext";
 import type { HostSpec } from "../../site/plan/hostSpec";
 import { isGivenUp } from "../gate/consent";
@@ -27,9 +27,9 @@ export const checkRemovals =
     async (args) => {
         const { cluster, leaving: all, staying } = args as unknown as CheckRemovalsArgs;
         const leaving = all.filter(({ host }) => !isGivenUp(cluster, host));
-        const limit = new ConcurrencyLimit(MAX_CONNECTIONS);
+        const limit = pLimit(MAX_CONNECTIONS);
         const findDead = async (hosts: readonly Host[]) => {
-            const errors = await Promise.all(hosts.map((host) => limit.run(() => findUnreachable(ssh, host))));
+            const errors = await Promise.all(hosts.map((host) => limit(() => findUnreachable(ssh, host))));
             return errors.flatMap((error) => (error === undefined ? [] : { host: error.host, reason: error.reason }));
         };
         const isCutOff = !isRunFor("review") && (await findDead(staying)).length === staying.length;

@@ -1,6 +1,6 @@
 /** Removes given-up services from the hosts that have returned, and tells a program which removals stay pending. */
+import pLimit from "p-limit";
 import type { Ssh } from "../../clients/ssh/ssh";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { groupBy } from "../../common/groupBy";
 import type { FormerService } from "../../site/deployed/formerServices";
 import { visitFormer } from "../host/formerServices";
@@ -26,7 +26,7 @@ export const settleRemovals =
     (ssh: Ssh): PluginFunction =>
     async (args) => {
         const { leaving, pending } = args as unknown as SettleRemovalsArgs;
-        const limit = new ConcurrencyLimit(MAX_CONNECTIONS);
+        const limit = pLimit(MAX_CONNECTIONS);
         const result = { pending: [] as FormerService[], removed: [] as FormerService[] };
         const settleHost = async (services: readonly [FormerService, ...FormerService[]]): Promise<void> => {
             const isDown = (await findUnreachable(ssh, services[0])) !== undefined;
@@ -38,6 +38,6 @@ export const settleRemovals =
             }
         };
         const hosts = groupBy([...leaving, ...pending], ({ host }) => host).values();
-        await Promise.all(Array.from(hosts, (services) => limit.run(() => settleHost(services))));
+        await Promise.all(Array.from(hosts, (services) => limit(() => settleHost(services))));
         return result as unknown as Properties;
     };

@@ -1,7 +1,7 @@
 /** Brings hosts to their plan over SSH: files, packages and units. */
 import { isDeepStrictEqual } from "node:util";
+import pLimit from "p-limit";
 import type { Ssh } from "../../clients/ssh/ssh";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { HostError } from "../../common/errors";
 import { contentDigest, parseMark, readContent } from "../../common/programMark";
 import type { Artifact } from "../../site/plan/types";
@@ -176,7 +176,7 @@ async function runStep(ssh: Ssh, { host, connection }: HostConfigInputs, step: H
 export function createHostChanger(ssh: Ssh): HostChanger {
     return {
         runJobs(jobs, onChange) {
-            const limit = new ConcurrencyLimit(MAX_HOSTS_AT_ONCE);
+            const limit = pLimit(MAX_HOSTS_AT_ONCE);
             const runJob = async (job: HostJob): Promise<HostResult> => {
                 const changes: string[] = [];
                 try {
@@ -191,7 +191,7 @@ export function createHostChanger(ssh: Ssh): HostChanger {
                     throw error;
                 }
             };
-            return Promise.all(jobs.map((job) => limit.run(() => runJob(job))));
+            return Promise.all(jobs.map((job) => limit(() => runJob(job))));
         },
     };
 }

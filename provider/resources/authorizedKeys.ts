@@ -2,8 +2,8 @@
  * The team's public keys on a set of hosts. The output `behind` lists the hosts that were out of reach or have drifted, so one dead host
  * does not make every run visit all the others. `stillAdmitted` has the hosts on which a removed key still works; each run looks at them again.
  */
+import pLimit from "p-limit";
 import type { Ssh } from "../../clients/ssh/ssh";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { firstLine, HostUnreachableError } from "../../common/errors";
 import { asString, UNKNOWN } from "../../common/json";
 import { formatNames, sortNames } from "../../common/wording";
@@ -75,7 +75,7 @@ function listDue(before: Properties | undefined, after: Properties, { outputs }:
 }
 
 export function authorizedKeysType(ssh: Ssh): ResourceType {
-    const limit = new ConcurrencyLimit(MAX_LOGINS);
+    const limit = pLimit(MAX_LOGINS);
 
     /** @returns the errors, by host */
     async function visit(
@@ -91,7 +91,7 @@ export function authorizedKeysType(ssh: Ssh): ResourceType {
         };
         await Promise.all(
             names.map((host) =>
-                limit.run(() => visitOne(host)).catch((error: unknown) => errors.set(host, error as Error)),
+                limit(() => visitOne(host)).catch((error: unknown) => errors.set(host, error as Error)),
             ),
         );
         return errors;

@@ -1,5 +1,6 @@
 /** One connection per server for all resources: they share its bundled reads, its event stream and its limits. */
 import { readFileSync } from "node:fs";
+import pLimit from "p-limit";
 import { resolveLocalPath } from "../../clients/localPath";
 import type { Endpoint, HttpTimeouts } from "../../clients/http/group";
 import { askBalancers as askRealBalancers } from "../../clients/marathon/serving";
@@ -11,7 +12,6 @@ import { changeInTurn } from "../../clients/mesos/maintenance";
 import type { Agent } from "../../clients/mesos/operator";
 import { MetronomeClient } from "../../clients/metronome/client";
 import { formatCommand } from "../../common/commandText";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UserError } from "../../common/errors";
 import { omitUndefined } from "../../common/json";
 import { SharedReads } from "../../common/sharedReads";
@@ -144,7 +144,7 @@ export class Connections implements Dependencies {
             return {
                 client,
                 watch: new DeploymentWatch(client, pollMs, restMs),
-                deploys: new ConcurrencyLimit(MAX_DEPLOYMENTS),
+                limitDeployments: pLimit(MAX_DEPLOYMENTS),
             };
         });
     }

@@ -1,10 +1,10 @@
 /** How resources reach a Marathon server, and what the stack declares about it. */
+import type { LimitFunction } from "p-limit";
 import type { Endpoint } from "../../clients/http/group";
 import type { AskBalancers } from "../../clients/marathon/serving";
 import type { MarathonClient } from "../../clients/marathon/client";
 import type { DeploymentWatch } from "../../clients/marathon/deploymentWatch";
 import type { Agent, OperatorApi } from "../../clients/mesos/client";
-import type { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { isObject, type Json, UNKNOWN } from "../../common/json";
 import type { MastersInputs } from "./mesosOperator";
 
@@ -21,7 +21,7 @@ export interface MarathonConnection {
     readonly client: MarathonClient;
     readonly watch: DeploymentWatch;
     /** Limits how many of our deployments run at a time. */
-    readonly deploys: ConcurrencyLimit;
+    readonly limitDeployments: LimitFunction;
 }
 
 export interface MarathonDependencies {

@@ -376,7 +376,7 @@ export class DefinitionStep {
 
     /** Runs the work when fewer of our deployments than allowed are running. */
     public inTurn<T>(work: (step: this) => Promise<T>): Promise<T> {
-        return this.connection.deploys.run(() => {
+        return this.connection.limitDeployments(() => {
             refuseIfCancelled(this.inputs.definition.id);
             return work(this);
         });

@@ -1,4 +1,5 @@
 /** An agent is healthy when it can run a task: one that has registered may still lose every executor that it starts. */
+import pLimit from "p-limit";
 import { readAgent } from "../../clients/mesos/agentList";
 import type { Agent, HttpMesosClient } from "../../clients/mesos/client";
 import { imageFaults } from "../../clients/mesos/imageFaults";
@@ -6,7 +7,6 @@ import { MastersList } from "../../clients/scheduler/masters";
 import { LEAST_RESOURCES, runTestTask, type TestConnection, type TestResult } from "../../clients/scheduler/testTask";
 import { routeOf } from "../../clients/ssh/connection";
 import type { Ssh } from "../../clients/ssh/ssh";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { firstLine, HostError, HostUnreachableError } from "../../common/errors";
 import { quoteForShell } from "../../common/formats/shell";
 import { maskPasswords } from "../../common/masking";
@@ -55,7 +55,7 @@ function suggestFix(message: string): string {
 }
 
 export class AgentTester {
-    private readonly limit = new ConcurrencyLimit(MAX_TESTS_AT_ONCE);
+    private readonly limit = pLimit(MAX_TESTS_AT_ONCE);
 
     public constructor(
         private readonly ssh: Ssh,
@@ -77,9 +77,9 @@ export class AgentTester {
         }
         const { containerizers = "mesos" } = readFlags(config.files, agentPaths.env);
         for (const containerizer of containerizers.split(",")) {
-            const result = await this.limit
-                .run(() => this.runTask(config, testTasks, agent, containerizer))
-                .catch((error: unknown): TestResult => ({ kind: "untested", reason: firstLine(error) }));
+            const result = await this.limit(() => this.runTask(config, testTasks, agent, containerizer)).catch(
+                (error: unknown): TestResult => ({ kind: "untested", reason: firstLine(error) }),
+            );
             const subject = `test task with the containerizer ${containerizer}`;
             if (result.kind === "passed") info(`ran a ${subject}`);
             else if (result.kind === "untested") warn(`ran no ${subject}: ${result.reason}`);

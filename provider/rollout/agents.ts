@@ -1,7 +1,7 @@
 /** Changes Mesos agents: most changes restart an agent in place, others drain it first, and some give it a new id. */
+import pLimit from "p-limit";
 import type { Agent, MesosClient, Pings } from "../../clients/mesos/client";
 import { type Clock, realClock } from "../../common/clock";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { adviseConsent } from "../../common/consent";
 import { firstLine } from "../../common/errors";
 import { type Issue, makeIssue } from "../../common/issue";
@@ -283,11 +283,11 @@ export class AgentStrategy implements Strategy {
         // If the masters do not answer, each drain reports it.
         await this.drainer.deactivateAll(leaving).catch(() => undefined);
         const refusals = new Map<string, Error>();
-        const limit = new ConcurrencyLimit(maxUnavailableOf(leaving));
+        const limit = pLimit(maxUnavailableOf(leaving));
         await Promise.all(
             leaving.map(async (host) => {
                 try {
-                    await limit.run(() => this.drainAgent(host));
+                    await limit(() => this.drainAgent(host));
                 } catch (error) {
                     if (isForgotten(host) || hasConsent(host.config, "tasks", host.host))
                         host.warn(`is removed without being drained: ${firstLine(error)}`);

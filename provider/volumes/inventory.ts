@@ -1,8 +1,8 @@
 /** Finds the volumes that exist: at the masters, and on the disks of agents that the masters do not list. */
+import pLimit from "p-limit";
 import { type Agent, HttpMesosClient } from "../../clients/mesos/client";
 import { parseVolumeListing, type PersistentVolume, volumesDirectory, volumesIn } from "../../clients/mesos/volumes";
 import { openSsh, type Ssh } from "../../clients/ssh/ssh";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { firstLine } from "../../common/errors";
 import { quoteForShell } from "../../common/formats/shell";
 import type { Inventory } from "../../site/change/volumes/losses";
@@ -75,12 +75,12 @@ export async function takeInventory(
     const unlisted = agents.filter(
         ({ hostname }) => !checked.has(hostname) && (wanted.has(hostname) || wanted.has(undefined)),
     );
-    const limit = new ConcurrencyLimit(MAX_CONNECTIONS);
+    const limit = pLimit(MAX_CONNECTIONS);
     const addDisk = async (agent: AgentAccess): Promise<void> => {
         volumes.push(...(await readDisk(sources, agent)));
         checked.add(agent.hostname);
     };
-    await Promise.all(unlisted.map((agent) => limit.run(() => addDisk(agent)).catch(noteProblem)));
+    await Promise.all(unlisted.map((agent) => limit(() => addDisk(agent)).catch(noteProblem)));
     const isComplete = !isShared && listed !== undefined && agents.every(({ hostname }) => checked.has(hostname));
     return { volumes, checked, isComplete, problems };
 }

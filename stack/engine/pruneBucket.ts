@@ -1,7 +1,7 @@
 /** `bin/pruneBucket.js PROJECT STACK`: thins out the past of a stack in the S3 bucket that `PULUMI_BACKEND_URL` names. */
 import { posix } from "node:path";
 import { DeleteObjectCommand, paginateListObjectsV2, S3Client } from "@aws-sdk/client-s3";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import pLimit from "p-limit";
 import { firstLine } from "../../common/errors";
 import { STATE_FORMS } from "./formats";
 import { HISTORY_FOLDERS, listSpareFiles } from "./spareHistory";
@@ -24,7 +24,7 @@ function connect(parameters: URLSearchParams): S3Client {
 async function pruneBucket([project = "", stack = ""]: readonly string[]): Promise<void> {
     const { hostname: bucket, pathname, searchParams } = new URL(process.env["PULUMI_BACKEND_URL"] ?? "");
     const client = connect(searchParams);
-    const limit = new ConcurrencyLimit(MAX_REQUESTS);
+    const limit = pLimit(MAX_REQUESTS);
     const keyOf = (...parts: string[]): string =>
         posix.join("/", decodeURIComponent(pathname), ".pulumi", ...parts).slice(1);
     async function listNames(folder: string): Promise<string[]> {
@@ -42,9 +42,7 @@ async function pruneBucket([project = "", stack = ""]: readonly string[]): Promi
         for (const folder of HISTORY_FOLDERS.map((kind) => keyOf(kind, parent, stack))) {
             const remove = (name: string) =>
                 client.send(new DeleteObjectCommand({ Bucket: bucket, Key: `${folder}/${name}` }));
-            await Promise.all(
-                listSpareFiles(stack, await listNames(folder)).map((name) => limit.run(() => remove(name))),
-            );
+            await Promise.all(listSpareFiles(stack, await listNames(folder)).map((name) => limit(() => remove(name))));
         }
         return;
     }

@@ -1,6 +1,6 @@
 /** The output of a changing set of tasks. `logs`, `run --wait` and the status page read it. */
 import { type OutputStream, ReaderRefusedError } from "../../../clients/mesos/agent";
-import { agentRequests } from "../../../clients/mesos/agentTasks";
+import { limitAgentRequests } from "../../../clients/mesos/agentTasks";
 import { firstLine } from "../../../common/errors";
 import type { SiteServers } from "../servers";
 import type { SiteTask } from "../tasks/siteTasks";
@@ -120,7 +120,7 @@ export class TaskLogs {
             one.isDone = one.task.hasEnded;
             if (one.isDone) for (const output of one.outputs) output.flush();
         };
-        await Promise.all(open.map((one) => agentRequests.run(() => read(one))));
+        await Promise.all(open.map((one) => limitAgentRequests(() => read(one))));
         return open.filter(({ isDone }) => isDone).map(({ task }) => task);
     }
 

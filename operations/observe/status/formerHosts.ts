@@ -1,7 +1,7 @@
 /** Hosts that the site has given up, and that run its services again. */
+import pLimit from "p-limit";
 import type { RecordedResource } from "../../../clients/pulumiState";
 import type { Ssh } from "../../../clients/ssh/ssh";
-import { ConcurrencyLimit } from "../../../common/concurrencyLimit";
 import { groupBy } from "../../../common/groupBy";
 import { formatNames } from "../../../common/wording";
 import { visitFormer } from "../../../provider/host/formerServices";
@@ -41,10 +41,10 @@ export async function readFormerHosts(
     ssh: Ssh,
     host?: string,
 ): Promise<FormerHost[]> {
-    const limit = new ConcurrencyLimit(MAX_CONNECTIONS);
+    const limit = pLimit(MAX_CONNECTIONS);
     const wanted = readFormerServices(resources).filter((service) => host === undefined || service.host === host);
     const hosts = groupBy(wanted, ({ connection }) => connection.address).values();
-    return (await Promise.all(Array.from(hosts, (services) => limit.run(() => readHost(ssh, services))))).flat();
+    return (await Promise.all(Array.from(hosts, (services) => limit(() => readHost(ssh, services))))).flat();
 }
 
 export const formerHostProblems = (hosts: readonly FormerHost[] = []): Problem[] =>

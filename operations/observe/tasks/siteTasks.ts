@@ -1,6 +1,6 @@
 /** The tasks of a site, with their owners and hosts. The leading master knows them; without one, the agents do. */
 import type { AgentAddress } from "../../../clients/mesos/agent";
-import { agentRequests, type ListedAgent, readAgentTasks } from "../../../clients/mesos/agentTasks";
+import { limitAgentRequests, type ListedAgent, readAgentTasks } from "../../../clients/mesos/agentTasks";
 import { findOwner, type Owner, shortenTaskId } from "../../../clients/mesos/taskOwner";
 import { getTaskListing, type MesosTask, type TaskListing } from "../../../clients/mesos/tasks";
 import { firstLine, UnreachableError } from "../../../common/errors";
@@ -93,7 +93,7 @@ export class TaskReader {
         const lists = await sweepHosts(
             "agents",
             distinct,
-            (agent) => agentRequests.run(() => ask(agent)),
+            (agent) => limitAgentRequests(() => ask(agent)),
             Array.isArray,
         );
         const isAnswered = warnings.length < lists.size;

@@ -1,7 +1,7 @@
 /** What runs where, as data: what `pulumi-mesos tasks --json` prints, and what table and page show. */
 import { healthResultsOf } from "../../../clients/marathon/taskHealth";
 import { type ContainerUse, containerKeyOf } from "../../../clients/mesos/agent";
-import { agentRequests } from "../../../clients/mesos/agentTasks";
+import { limitAgentRequests } from "../../../clients/mesos/agentTasks";
 import type { Owner } from "../../../clients/mesos/taskOwner";
 import type { TaskAmounts } from "../../../clients/mesos/tasks";
 import { firstLine } from "../../../common/errors";
@@ -96,7 +96,7 @@ async function measureUse(servers: SiteServers, tasks: readonly SiteTask[]): Pro
     );
     if (agents.size > MAX_MEASURED_AGENTS) return undefined;
     const measurements = Array.from(agents, async ([host, [agent]]) => {
-        const use = agentRequests.run(() => servers.connectAgent(agent).measureUse(MEASURE_MS));
+        const use = limitAgentRequests(() => servers.connectAgent(agent).measureUse(MEASURE_MS));
         return [host, await use.catch(firstLine)] as const;
     });
     return new Map(await Promise.all(measurements));

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ConcurrencyLimit } from "../../../common/concurrencyLimit";
+import pLimit from "p-limit";
 import { bundle, measure, note, type PartResult, projectDir, round, scratch } from "../lib.mjs";
 import { EXPIRY_SEC, HOUR, LARGE_VALIDATION_SEC, SECOND_PRODUCTION_SEC } from "./load";
 import type { Scenario } from "./play";
@@ -94,7 +94,7 @@ export async function measurePart(): Promise<PartResult> {
     ) as Scenario;
     rmSync(reader);
     const program = bundle("tests/bench/week/play.ts", join(dir, "play.js"));
-    const [master, limit] = [unpackMaster(), new ConcurrencyLimit(SIDE_BY_SIDE)];
+    const [master, limit] = [unpackMaster(), pLimit(SIDE_BY_SIDE)];
     const cases = [
         ...SEEDS.flatMap((seed) => JOB_HOURS.map((hours) => ({ yields: true, hours, seed }))),
         ...JOB_HOURS.map((hours) => ({ yields: false, hours, seed: SEEDS[0] ?? 1 })),
@@ -103,7 +103,7 @@ export async function measurePart(): Promise<PartResult> {
         cases.map(async ({ yields, hours, seed }) => {
             const settings = yields ? model.settings : { ...model.settings, filling: undefined };
             const scenario = { ...model, settings, yields, seed, jobSec: hours * HOUR };
-            const tally = await limit.run(() => playWeek(master, program, scenario));
+            const tally = await limit(() => playWeek(master, program, scenario));
             const figures = evaluate(tally, scenario);
             const { busy, waitMin, expired, evicted, drained, productions, roles } = figures;
             const counts = [

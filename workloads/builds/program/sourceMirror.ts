@@ -2,8 +2,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import pLimit from "p-limit";
 import * as z from "zod";
-import { ConcurrencyLimit } from "../../../common/concurrencyLimit";
 import type { CommandResult } from "../../../programs/service/command";
 import { writeText } from "../../../programs/service/files";
 import { isPrivate, markPrivate, writeRsyncConfig } from "./access";
@@ -65,9 +65,9 @@ export class SourceMirror {
     private readonly waitingFetches = new Map<string, Promise<MirrorAnswer>>();
     /** The store has little memory. */
     private readonly turns = {
-        refresh: new ConcurrencyLimit(2),
-        refs: new ConcurrencyLimit(4),
-        copy: new ConcurrencyLimit(1),
+        refresh: pLimit(2),
+        refs: pLimit(4),
+        copy: pLimit(1),
     };
 
     public constructor(private readonly options: MirrorOptions) {
@@ -88,7 +88,7 @@ export class SourceMirror {
     /** Asks the source itself, which is cheaper than a fetch. @throws {Error} with git's message */
     public async readDeclaredRefs(name: string): Promise<string> {
         const { sources, credentialFile } = this.options.config.mirror;
-        const result = await this.turns.refs.run(() => listRefs(sources[name] ?? "", this.dir, { credentialFile }));
+        const result = await this.turns.refs(() => listRefs(sources[name] ?? "", this.dir, { credentialFile }));
         if (result.code !== 0) throw new Error(describeGitError(result));
         return result.text;
     }
@@ -98,7 +98,7 @@ export class SourceMirror {
         const { config, log } = this.options;
         for (const name of Object.keys(config.mirror.sources)) markUsed(this.dir, name);
         const options = { memMiB: this.gitMemMiB(1 / 2), turnFile: join(this.dir, ".packing"), signal };
-        await this.turns.copy.run(() => tidyCopies(this.dir, log, options));
+        await this.turns.copy(() => tidyCopies(this.dir, log, options));
         for (const { name, isAutomatic } of this.status())
             if (isAutomatic === true && !existsSync(join(this.dir, name))) this.states.delete(name);
     }
@@ -129,7 +129,7 @@ export class SourceMirror {
         }
         const isAllowed = automatic && isMirrorable(source) && (mayAdd || existsSync(this.refsFile(source)));
         if (!isAllowed) return { isAvailable: false };
-        return this.turns[verb].run(() => (verb === "refs" ? this.readRefs(source) : this.copy(source)));
+        return this.turns[verb](() => (verb === "refs" ? this.readRefs(source) : this.copy(source)));
     }
 
     private refresh(name: string, url: string, signal?: AbortSignal): Promise<MirrorAnswer> {
@@ -144,7 +144,7 @@ export class SourceMirror {
             if (result.code === 0 && !isPublic) await this.closeIfPrivate(name, url);
             return this.recordFetch({ name }, result);
         };
-        const work = this.waitingFetches.get(name) ?? this.turns.refresh.run(fetchSource);
+        const work = this.waitingFetches.get(name) ?? this.turns.refresh(fetchSource);
         this.waitingFetches.set(name, work);
         return work;
     }

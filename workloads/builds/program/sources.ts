@@ -1,7 +1,7 @@
 /** The sources of one run: which copy on the builder stands for each package's repository, and at which tag. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { ConcurrencyLimit } from "../../../common/concurrencyLimit";
+import pLimit from "p-limit";
 import { maskPasswords } from "../../../common/masking";
 import { findNearest } from "../../../common/nearest";
 import type { CommandResult } from "../../../programs/service/command";
@@ -80,16 +80,14 @@ export class BuildSources {
                 `no package of this build comes from the source ${replaced}: add its package to the check's \`packages\``,
             );
         const tags = this.assignTags(Object.keys(sources));
-        const turns = new ConcurrencyLimit(PARALLEL_REQUESTS);
+        const limit = pLimit(PARALLEL_REQUESTS);
         const readSource = async (name: string, url: string): Promise<[string, SourceRefs]> => {
             const { refs, tag = tags.get(name) } = await this.openSource(name, url);
             if (tag !== undefined && !hasRef(refs, tag))
                 throw new BuildFailure(`the repository of ${name} has no tag or branch ${tag}`);
             return [name, { refs, tag }];
         };
-        return Object.fromEntries(
-            await Promise.all(entries.map(([name, url]) => turns.run(() => readSource(name, url)))),
-        );
+        return Object.fromEntries(await Promise.all(entries.map(([name, url]) => limit(() => readSource(name, url)))));
     }
 
     /** The path of a complete copy, for a package that {@link readRefs} has seen. */
