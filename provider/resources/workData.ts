@@ -1,5 +1,6 @@
 /** Brings the data of a campaign, the build store or a notebook to the host that its work moves to. Nothing starts empty where data existed. */
 import type { Ssh } from "../../clients/ssh/ssh";
+import { noteChange } from "../../common/changeTracker";
 import { adviseConsent } from "../../common/consent";
 import { firstLine, HostUnreachableError, UserError } from "../../common/errors";
 import { asNumber, UNKNOWN } from "../../common/json";
@@ -190,8 +191,10 @@ class Move {
         const { name, service, place, backup } = this.inputs;
         const { source, target } = this;
         this.context.log("info", `${name}: stopping it on ${source.place.host}, and copying its data to ${place.host}`);
-        await (service === undefined ? this.scaleApp(0) : source.stopUnit(service.unit));
+        // A stop that fails may have taken effect, and the restart may fail too. The next run must know that, also after a revert.
+        noteChange();
         try {
+            await (service === undefined ? this.scaleApp(0) : source.stopUnit(service.unit));
             const former = (await source.isSameAs(target)) ? "" : await source.copyTo(target, service?.user);
             if (former !== "")
                 this.context.log("warning", `${name}: the files that ${place.host} had are in ${former}`);
@@ -253,7 +256,7 @@ class Move {
         });
     }
 
-    /** A killed move may have stopped the work, and given its backups to a host on which it has never run. */
+    /** A killed or failed move may have stopped the work, and given its backups to a host on which it has never run. */
     public async takeBack(): Promise<void> {
         const { backup, place } = this.inputs;
         if (backup !== undefined && (await this.target.survey()).hasFiles && !(await this.continuesSeries())) {

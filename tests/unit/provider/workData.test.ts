@@ -1,5 +1,6 @@
 /** Where the data of a workload comes from when its host changes. The hosts' side is in test_hand_over.py and directoryLife.test.ts. */
 import type { Ssh } from "../../../clients/ssh/ssh";
+import { ChangeTracker } from "../../../common/changeTracker";
 import { HostError, HostUnreachableError } from "../../../common/errors";
 import { omitKeys } from "../../../common/json";
 import { updateRunContext } from "../../../common/runContext";
@@ -23,6 +24,7 @@ interface Host {
 let mockHosts: Record<"a" | "b", Host>;
 let mockSnapshot: string | undefined;
 let mockCopyFails: boolean;
+let mockStopFails: boolean;
 const mockUnreachable = (host: string): Error => new HostUnreachableError(host, "data", "no route");
 const mockBroken = (): Error => new HostError("b", "copy", "no room");
 
@@ -41,7 +43,11 @@ jest.mock("../../../provider/host/workData", () => ({
         };
         public survey = () => this.on(({ files }) => ({ exists: files !== undefined, hasFiles: Boolean(files) }));
         public measure = () => this.on(() => ({ files: 2, bytes: 3 * 2 ** 20 }));
-        public stopUnit = () => this.on((host) => (host.isRunning = false));
+        public stopUnit = () =>
+            this.on((host) => {
+                host.isRunning = false;
+                if (mockStopFails) throw mockBroken();
+            });
         public startUnit = () => this.on((host) => (host.isRunning = true));
         public continuesSeries = () => this.on(({ hasSeries }) => hasSeries === true);
         public takeOverSeries = () => this.on((host) => (host.hasSeries = true));
@@ -91,7 +97,7 @@ const move = (more: Properties, isPreview = false) =>
 
 beforeEach(() => {
     mockHosts = { a: { files: "latest", isRunning: true }, b: {} };
-    [mockSnapshot, mockCopyFails, lines] = ["saved", false, []];
+    [mockSnapshot, mockCopyFails, mockStopFails, lines] = ["saved", false, false, []];
     updateRunContext({ consents: [], purpose: undefined });
 });
 
@@ -124,6 +130,13 @@ describe.each([
         await expect(move(user)).rejects.toThrow("no room");
         expect(mockHosts).toEqual({ a: { files: "latest", isRunning: true }, b: {} });
     });
+});
+
+test("a service whose stop fails half-way is started again, and the move counts as begun", async () => {
+    mockStopFails = true;
+    const tracker = new ChangeTracker();
+    await expect(tracker.run(() => move(SERVICE))).rejects.toThrow("no room");
+    expect([mockHosts.a.isRunning, tracker.hasChanged]).toEqual([true, true]);
 });
 
 test.each([true, false])("files on the new host give way (they continue the backups: %s)", async (hasSeries) => {
