@@ -85,10 +85,10 @@ function listFiring(metrics: string, changes?: Tree): string[] {
 }
 
 const jobMetrics = (id: string, fields: object): string =>
-    formatSamples(new JobWatch().listSamples([{ id, ...fields }], Date.parse("2027-01-01T01:05Z")));
-const SKIPPED = { schedules: [{ nextRunAt: "2027-01-01T01:00:00.000+0000" }] };
+    formatSamples(new JobWatch().listSamples([{ id, run: { mem: 32 }, ...fields }], Date.parse("2027-01-01T01:05Z")));
+const SKIPPED = { schedules: [{ id: "nightly", cron: "0 1 * * *", nextRunAt: "2027-01-01T01:00:00.000+0000" }] };
 const FAILED = {
-    schedules: [{ nextRunAt: "2027-01-02T01:00:00.000+0000" }],
+    schedules: [{ id: "nightly", cron: "0 1 * * *", nextRunAt: "2027-01-02T01:00:00.000+0000" }],
     history: { lastSuccessAt: null, lastFailureAt: "2027-01-01T01:01:00.000+0000" },
 };
 
