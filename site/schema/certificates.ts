@@ -101,7 +101,7 @@ export const balancerTlsSchema = z.strictObject({
         .array(subjectName)
         .default([])
         .describe(
-            "Host names of apps, such as `*.apps.example.org`, for which the site's own authority signs a certificate (see `certificates`). Those of JupyterLabs are added, unless one of your certificates has them.",
+            "Host names of apps, such as `*.apps.example.org`, for which the site's own authority signs a certificate (see `certificates`). The host names of JupyterLabs are added, unless one of your own certificates covers them.",
         ),
     certificates: z
         .record(z.string(), givenCertificateSchema)
@@ -120,7 +120,7 @@ export const certificatesSchema = z
             .max(BROWSER_DAYS)
             .optional()
             .describe(
-                `Lifetime of a server's certificate, in days. \`pulumi-mesos up\` renews it when less than a third is left; without that, the site stops when it expires. Default: as long as the authority, and ${BROWSER_DAYS} for the certificate that load balancers present to browsers.`,
+                `Lifetime of a server's certificate, in days. \`pulumi-mesos up\` renews the certificate when less than a third of its lifetime is left. If a certificate expires without being renewed, the site stops working. Default: the authority's lifetime, or ${BROWSER_DAYS} for the certificate that load balancers present to browsers.`,
             ),
         authority: z
             .strictObject({
@@ -133,7 +133,7 @@ export const certificatesSchema = z
                         "Lifetime of the authority's certificate, in days. When less than a third is left, a new authority takes over.",
                     ),
                 overlapHours: integerField(
-                    "Minimum time between the steps in which a new authority takes over, in hours. Each step needs one `up`: the new authority is trusted as well, then it signs the certificates, then the old one is no longer trusted.",
+                    "Minimum time between the steps in which a new authority takes over, in hours. Each step needs one `up`: first both authorities are trusted, then the new one signs the certificates, and finally the old one is no longer trusted.",
                     24,
                     0,
                 ),

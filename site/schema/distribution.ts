@@ -9,13 +9,13 @@ const installFields = {
         "Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`.",
     ).optional(),
     binDir: absolutePath(
-        "Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`.",
+        "Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`.",
     ).optional(),
     flavour: z
         .enum(["apache", "clusterd"])
         .default("apache")
         .describe(
-            "`apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks.",
+            "`apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks.",
         ),
 };
 

@@ -17,13 +17,16 @@ const furtherPortsSchema = z
         hosts: z
             .array(z.string().min(1))
             .optional()
-            .describe("Hosts on which they are opened, by name or range. Default: none."),
-        pools: z.array(z.string().min(1)).optional().describe("Pools on whose hosts they are opened. Default: none."),
+            .describe("Hosts on which the ports are opened, by name or range. Default: none."),
+        pools: z
+            .array(z.string().min(1))
+            .optional()
+            .describe("Pools on whose hosts the ports are opened. Default: none."),
         from: z
             .array(z.string().min(1))
             .min(1)
             .describe(
-                "Who may connect: `hosts` for the site's own, `admins`, `clients`, `webClients`, or networks such as `10.1.2.0/24`.",
+                "Who may connect: `hosts` (the site's own hosts), `admins`, `clients`, `webClients`, or networks such as `10.1.2.0/24`.",
             ),
     })
     .describe("Ports of a program that the site does not run itself.");
@@ -33,7 +36,7 @@ export const firewallSchema = z
         admins: networks
             .default([])
             .describe(
-                "Networks of administrators and pipelines, which may use every API and run Metronome's jobs. Virtual machines accept SSH only from these. On bare metal, `up` and the verbs also work from elsewhere, through SSH.",
+                "Networks of administrators and pipelines, which may use every API and run Metronome's jobs. Virtual machines accept SSH only from these networks. On bare metal, `up` and the other commands also work from other networks, through SSH.",
             ),
         clients: networks
             .default([])
@@ -54,12 +57,14 @@ export const firewallSchema = z
         hostNetworks: networks
             .optional()
             .describe(
-                "Networks of the site's hosts, including their other interfaces and the agents of other stacks. Every address in them may use the ports that are open to all hosts, so a new host there changes no rule. In security groups, adjacent ports then share a rule. Default: each host is admitted by its `address`.",
+                "Networks of the site's hosts, including their other interfaces and the agents of other stacks. Every address in them may use the ports that are open to all hosts, so adding a host in these networks changes no firewall rule. In security groups, adjacent ports then share a rule. Default: each host is admitted by its `address`.",
             ),
         ports: z
             .record(z.string(), furtherPortsSchema)
             .optional()
-            .describe("Further ports, by names of your choice. Only their `from` is admitted. Default: none."),
+            .describe(
+                "Further ports, by names of your choice. Each entry admits only the sources in its `from`. Default: none.",
+            ),
         bareMetal: z
             .enum(["filtered", "open"])
             .default("filtered")

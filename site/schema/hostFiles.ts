@@ -10,17 +10,19 @@ const hostFileSchema = z
         z.strictObject({
             kind: z.literal("hosts").describe("A YAML or JSON file with the same entries as `hosts`."),
             path: nonEmptyText("The file, relative to the project's folder."),
-            group: nonEmptyText('A name for all its hosts: `"@NAME"` in a list of hosts. Default: none.').optional(),
+            group: nonEmptyText(
+                'Group name for all hosts of this entry. A list of hosts can refer to the group as `"@NAME"`. Default: none.',
+            ).optional(),
         }),
         z.strictObject({
             kind: z
                 .literal("ansible")
                 .describe(
-                    'An Ansible inventory of machines that already exist. Its groups are `"@NAME"` in a list of hosts.',
+                    'An Ansible inventory of machines that already exist. A list of hosts can refer to its groups as `"@NAME"`.',
                 ),
             path: nonEmptyText("The file or folder, as for `ansible -i`, relative to the project's folder."),
             playbookDir: nonEmptyText(
-                "The folder in which you run Ansible, relative to the project's. Its `group_vars` and `host_vars` are read too, and the user, port and key in its `ansible.cfg`. Default: none.",
+                "The folder in which you run Ansible, relative to the project's folder. Its `group_vars` and `host_vars` are read too, as are the user, port and key in its `ansible.cfg`. Default: none.",
             ).optional(),
             groups: z
                 .array(z.string().min(1))

@@ -38,7 +38,7 @@ export const siteSshSchema = sshSchema.extend({
     revokedKeys: namedKeysSchema
         .optional()
         .describe(
-            "Public keys that `up` removes from all hosts, even where the site has not added them, by name. It needs `authorizedKeys`. Default: none.",
+            "Public keys, by name, that `up` removes from all hosts, even if the site did not add them. Needs `authorizedKeys`. Default: none.",
         ),
 });
 
@@ -51,13 +51,17 @@ const hostFields = {
             z.string().min(1),
             z.array(z.string().min(1)).min(1),
             z.record(
-                z.string().regex(/^\d+$/, { error: "must be a number: the first host that the list is for" }),
+                z
+                    .string()
+                    .regex(/^\d+$/, {
+                        error: "must be the number of the first host that this list of zones applies to",
+                    }),
                 z.array(z.string().min(1)).min(1),
             ),
         ])
         .default("default")
         .describe(
-            "Failure zone; on OpenStack, the failure domain. With a list, the number in a host's name selects its zone, so the host stays there when others are added or removed. Do not change the list of existing hosts. To use other zones for new hosts, add a second list that starts at the first new host's number: `{1: [a, b], 13: [a, b, c]}`.",
+            "Failure zone; on OpenStack, the failure domain. With a list, the number in a host's name selects its zone, so the host keeps its zone when other hosts are added or removed. Do not change a list that existing hosts use. To use other zones for new hosts, add a second list that starts at the first new host's number: `{1: [a, b], 13: [a, b, c]}`.",
         ),
     region: nonEmptyText("Region of the host's fault domain, if it is not `domain.region`.").optional(),
     protect: z
@@ -92,7 +96,7 @@ export const hostSchema = z
             ssh: sshSchema
                 .extend({
                     address: nonEmptyText(
-                        "Address or name that SSH connects to; a range of hosts needs a range. The ports of services are still reached at the host's `address`, directly or through a bastion. Default: the host's `address`.",
+                        "Address or name that SSH connects to; a range of hosts needs a range of addresses or names. The ports of services are still reached at the host's `address`, directly or through a bastion. Default: the host's `address`.",
                     ).optional(),
                 })
                 .optional()
@@ -113,5 +117,5 @@ export const hostsSchema = z
     .record(z.string(), hostSchema)
     .default({})
     .describe(
-        "All hosts, by name or range (`alibuild[01-20]`, `bm[1-3,5]`). The numbers of a range have as many digits as its first one. Default: none, for a stack of apps, jobs and quotas only.",
+        "All hosts, by name or range (`alibuild[01-20]`, `bm[1-3,5]`). The numbers in a range are padded with zeros to the width of its first number. Default: none, for a stack of apps, jobs and quotas only.",
     );

@@ -20,15 +20,15 @@ export const masterDefaults = { registryFetchTimeoutSec: 60, recoveryAgentRemova
 
 export const mastersSchema = z
     .strictObject({
-        members: hostList("Hosts that run a master, an odd number").optional(),
+        members: hostList("Hosts that run a master. There must be an odd number of them").optional(),
         existing: z
             .strictObject({
                 addresses: z.record(z.string(), z.string().min(1)).describe("Address of each master, by name."),
                 reader: nonEmptyText(
-                    "For a stack without hosts: log in as this one of the site's `readers`, with the stack's secret `principal-NAME`. Default: as `operator`, if the stack has that secret.",
+                    "For a stack without hosts: the principal to log in as, which must be one of the site's `readers`. Its password is the stack's secret `principal-NAME`. Default: `operator`, if the stack has the secret `principal-operator`.",
                 ).optional(),
                 ca: nonEmptyText(
-                    "For a stack without hosts: use TLS, and trust these certificates of authorities, in PEM format. Default: plain text.",
+                    "For a stack without hosts: use TLS, and trust these CA certificates, in PEM format. Default: plain text.",
                 ).optional(),
             })
             .optional()
@@ -56,7 +56,7 @@ export const mastersSchema = z
             .regex(/^[\w.-]+$/, { error: "must be a user name of letters, digits, dots, _ and -" })
             .default("mesos")
             .describe(
-                "User of the masters in ZooKeeper; its password is the secret `zookeeper-digest`. Do not change it later: it owns the masters' nodes.",
+                "User of the masters in ZooKeeper; its password is the secret `zookeeper-digest`. Do not change the user later, because it owns the masters' nodes.",
             ),
         zkSessionTimeoutSec: durationSec("Timeout of the ZooKeeper sessions of masters and agents", 10),
         registryFetchTimeoutSec: z
@@ -68,7 +68,7 @@ export const mastersSchema = z
             ),
         registryStoreTimeoutSec: durationSec("Time limit for writing the registry", 20),
         logAutoInitialize: booleanField(
-            "Let masters that have lost their data begin a new registry by themselves, and so form an empty cluster. Without it, they begin one only when `up` starts them.",
+            "Let masters that have lost their data begin a new registry by themselves, and so form an empty cluster. With `false`, they begin a new registry only when `up` starts them.",
             false,
         ),
         agentPingTimeoutSec: durationSec("Time limit for an agent to answer a ping", 15),

@@ -37,7 +37,7 @@ const networkSchema = z
             "Range of addresses. Required for a network that is created. For an existing one, it is used to check addresses and to plan security groups. Default: none.",
         ).optional(),
         gateway: nonEmptyText(
-            "Address of the gateway. Default: the first address of `cidr`; none for a new network without a router that only `extraNetworks` name.",
+            "Address of the gateway. Default: the first address of `cidr`; none for a new network that has no router and is used only in `extraNetworks`.",
         ).optional(),
         dns: z.array(z.string().min(1)).default([]).describe("DNS servers for the hosts."),
         router: routerSchema.optional().describe("Router to an external network. Default: none."),
@@ -63,7 +63,7 @@ const imageSchema = z
         id: uuidText("Id of the image.").optional(),
         name: nonEmptyText("Name of the image, which must exist exactly once. Its id is recorded.").optional(),
         generation: integerField(
-            "Increase this number to switch to the image that `id` or `name` now refers to. Its hosts are then replaced in turn. No other change of an image replaces a host.",
+            "Increase this number to switch to the image that `id` or `name` now refers to. The hosts that use the image are then replaced in turn. No other change of an image replaces a host.",
             1,
         ),
     })
@@ -100,7 +100,7 @@ const securitySchema = z
             .default([])
             .describe("Ids of additional security groups for all ports. The project's default group is not used."),
     })
-    .describe("The security groups of the virtual machines. `firewall` says whom they admit.");
+    .describe("The security groups of the virtual machines. `firewall` sets the sources that they admit.");
 
 export const openstackSchema = z
     .strictObject({
@@ -118,7 +118,7 @@ export const openstackSchema = z
             .record(z.string(), serverGroupPolicy)
             .default({})
             .describe(
-                "How Nova places the hosts of a pool, by the pool's name, and those of masters and ZooKeeper, by the name `quorum`. Default: `soft-anti-affinity` for `quorum`, `none` for pools.",
+                "Policies with which Nova places hosts. Each key is the name of a pool, or `quorum` for the hosts of masters and ZooKeeper. Default: `soft-anti-affinity` for `quorum`, `none` for pools.",
             ),
         security: securitySchema.prefault({}),
     })

@@ -10,7 +10,7 @@ export const loginGroups = (right: string) =>
         .array(z.string().min(1))
         .optional()
         .describe(
-            `Groups at the issuer of [\`pages.login\`](logins.md) whose members may ${right}. Default: none; the token works either way.`,
+            `Groups at the issuer of [\`pages.login\`](logins.md) whose members may ${right}. Default: none; access by token works with or without groups.`,
         );
 
 const loginSchema = z
@@ -37,8 +37,8 @@ const loginSchema = z
         ).default("openid email profile"),
         nameClaim: nonEmptyText("Claim with the name that is recorded with each action.").default("email"),
         groupsClaim: nonEmptyText("Claim with a person's groups.").default("groups"),
-        sessionSec: durationSec("Time after which the issuer is asked about a person again", 300, {
-            remark: "Somebody who is removed from a group keeps its rights for at most this long.",
+        sessionSec: durationSec("Time after which a user's login is checked with the issuer again", 300, {
+            remark: "A user who is removed from a group keeps the group's rights for at most this long.",
         }),
         tarball: releaseArchive(
             "Release archive of oauth2-proxy 7.15.6 or newer, with `oauth2-proxy` in its top folder. Default: none; `program` is required then.",
@@ -58,7 +58,7 @@ export const pagesTlsSchema = z.strictObject({
         .enum(["offered", "required"])
         .default("required")
         .describe(
-            "`offered`: each server speaks HTTPS beside HTTP, on the same port. `required`: it also refuses tokens that arrive by HTTP. Either can be set at any time, and no page restarts.",
+            "`offered`: each server speaks HTTPS beside HTTP, on the same port. `required`: the same, but tokens that arrive by HTTP are refused. You can change the mode at any time, and no server restarts.",
         ),
 });
 

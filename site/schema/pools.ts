@@ -18,7 +18,7 @@ import {
 } from "./values";
 
 const diskSchema = z.strictObject({
-    path: absolutePath("Where it is on the hosts."),
+    path: absolutePath("Path of the disk on the hosts."),
     sizeMiB: sizeMiB("Size"),
     type: z
         .enum(["mount", "path"])
@@ -41,7 +41,7 @@ const resourcesSchema = z
     .strictObject({
         ...resourceFields,
         disks: resourceFields.disks.describe(
-            "Disks besides `diskMiB`, for persistent volumes of their `type`. You can add disks in place. Default: none.",
+            "Disks in addition to `diskMiB`. Each is used for persistent volumes of the same `type`. You can add disks in place. Default: none.",
         ),
         gpus: resourceFields.gpus.describe("GPUs. Default: none."),
         ports: resourceFields.ports.default(["31000-32000"]),
@@ -54,7 +54,7 @@ const attributesSchema = z
     .record(z.string(), z.union([z.string(), z.number()]))
     .default({})
     .describe(
-        "Attributes of the agents, for the placement constraints of frameworks: text, numbers, or ranges such as `[1-5]`. Mesos removes spaces from text, and zeros before numbers. You can add attributes and extend ranges in place; any other change drains the agent and gives it a new id.",
+        "Attributes of the agents, for the placement constraints of frameworks: text, numbers, or ranges such as `[1-5]`. Mesos removes spaces from text, and leading zeros from numbers. You can add attributes and extend ranges in place; any other change drains the agent and gives it a new id.",
     );
 
 const stateSchema = z
@@ -81,7 +81,7 @@ const registrySchema = z.strictObject({
 
 const overrideSchema = z.strictObject({
     hosts: hostList(
-        'Only for an entry `"@NAME"`: its hosts, in place of those of that group in `hostFiles`',
+        'Only for an entry `"@NAME"`: the hosts that the entry applies to, instead of the members of the group NAME in `hostFiles`',
     ).optional(),
     // Without defaults, which would replace the pool's values.
     resources: z.strictObject(resourceFields).partial().optional().describe("Differences from the pool's resources."),
@@ -115,7 +115,7 @@ export const poolSchema = z
             .record(z.string(), overrideSchema)
             .default({})
             .describe(
-                "Settings that differ on some hosts, by name, range or `@GROUP`. If several entries match a host, the one for fewer of the pool's hosts takes precedence.",
+                "Settings that differ on some hosts, by name, range or `@GROUP`. If several entries match a host, the entry that matches the fewest of the pool's hosts takes precedence.",
             ),
         state: stateSchema.default("active"),
         users: z
@@ -168,7 +168,7 @@ export const poolSchema = z
             .record(z.string(), registrySchema)
             .default({})
             .describe(
-                "Logins with which the agents pull images, by the registry's `HOST` or `HOST:PORT` as it stands in the names of images; `docker.io` for Docker Hub.",
+                "Logins with which the agents pull images, by the registry's `HOST` or `HOST:PORT` as it appears in image names; `docker.io` for Docker Hub.",
             ),
         defaultRole: nonEmptyText(
             "Role for which all resources of the agents are reserved. With `*`, they are not reserved.",
@@ -215,7 +215,7 @@ export const poolSchema = z
             .max(1)
             .optional()
             .describe(
-                "Share of the disk that should stay free, from 0 to 1. With less, pulled images that no container uses are removed; 0 keeps them all. Default: 0.2.",
+                "Share of the disk that should stay free, from 0 to 1. When less is free, pulled images that no container uses are removed; 0 keeps them all. Default: 0.2.",
             ),
         testTasks: booleanField(
             "After changing an agent, run a short task with each containerizer, and stop the rollout if it fails.",

@@ -135,7 +135,7 @@ export const marathonSchema = z
             .optional(),
         ...schedulerFields("Marathon", { name: "marathon", port: 8080, libprocessPort: 15101 }),
         program: absolutePath(
-            "Path of the program. Default: that of `tarball` or `image`, or that of Marathon's own package, `/usr/share/marathon/bin/marathon`, or `/usr/bin/marathon` if the package has none there. Mesos is then installed as well, for its library.",
+            "Path of the program. Default: the program in `tarball` or `image`; with a package, `/usr/share/marathon/bin/marathon` as in Marathon's own package, or `/usr/bin/marathon` if that does not exist. With the default, Mesos is installed as well, for its library.",
         ).optional(),
         failoverTimeoutSec: durationSec(
             "Maximum downtime of Marathon before Mesos kills its tasks and removes the framework",
@@ -176,7 +176,7 @@ export const marathonSchema = z
             .array(groupPath)
             .optional()
             .describe(
-                "Ids of declared apps and pods that another stack may take over. After an `up` with this entry, removing one from this stack leaves it running (docs/teams.md). Default: none.",
+                "Ids of declared apps and pods that another stack may take over. Once `up` has deployed this list, removing a listed app or pod from this stack leaves it running (docs/teams.md). Default: none.",
             ),
         groups: z
             .record(groupPath, groupSchema)
@@ -190,7 +190,7 @@ export const marathonSchema = z
 const metronomeAccessSchema = z
     .strictObject({
         restricted: booleanField(
-            "Admit only the services that need it, administrators and `networks`, and no task. With `false`, its port is as open as Marathon's.",
+            "Admit only administrators, `networks` and the services that need Metronome, and refuse all tasks. With `false`, Metronome's port is as open as Marathon's.",
             true,
         ),
         networks: z
@@ -204,13 +204,13 @@ const metronomeAccessSchema = z
             )
             .optional()
             .describe(
-                "Networks that may run jobs, besides `firewall.admins`. Agents in them stay excluded, unless one is listed as `ADDRESS/32`. Default: none; on bare metal, `up` and the verbs connect through SSH.",
+                "Networks that may run jobs, besides `firewall.admins`. Agents in them stay excluded, unless one is listed as `ADDRESS/32`. Default: none; on bare metal, `up` and the other commands connect through SSH.",
             ),
         users: z
             .array(z.string().regex(/^[A-Za-z_][\w.-]*$/, { error: "must be a login name" }))
             .default([])
             .describe(
-                "Users who may connect from admitted hosts that run tasks, besides root, the user for SSH and the site's services.",
+                "Additional users who may connect from an admitted host that also runs tasks. Root, the SSH user and the site's services need not be listed.",
             ),
     })
     .prefault({})
@@ -298,7 +298,7 @@ export const reservationsSchema = z
                 .record(z.string().min(1), z.string())
                 .default({})
                 .describe(
-                    "Labels of the reservation, which are part of each offer. Use them only for frameworks that recognize their reservations by labels. Others regard labelled resources as those of another framework.",
+                    "Labels of the reservation, which are part of each offer. Use them only for frameworks that recognize their reservations by labels. Other frameworks treat labelled resources as belonging to a different framework.",
                 ),
             volumes: z
                 .record(

@@ -3,9 +3,9 @@ import * as z from "zod";
 import { durationSec, integerField, nonEmptyText } from "./values";
 
 const stepSchema = z.strictObject({
-    name: nonEmptyText("Name of the step, e.g. `cvmfs`. A host has each name only once."),
+    name: nonEmptyText("Name of the step, e.g. `cvmfs`. It must be unique among the steps of a host."),
     script: nonEmptyText(
-        "Script that root runs on the host. It must be possible to run it again. The first line can name an interpreter, e.g. `#!/usr/bin/env python3`; otherwise, `sh -e` runs it, which stops at the first command that fails.",
+        "Script that root runs on the host. It must be safe to run more than once. The first line can name an interpreter, e.g. `#!/usr/bin/env python3`; otherwise, `sh -e` runs it, which stops at the first command that fails.",
     ).optional(),
     scriptFile: nonEmptyText("File with the script, relative to the project's folder; instead of `script`.").optional(),
     environment: z
@@ -16,9 +16,9 @@ const stepSchema = z.strictObject({
         ),
     version: integerField("Change this number to run the step again although its script stays the same.", 1),
     undo: nonEmptyText(
-        "Script that runs when the step is removed, or its host. Default: what the step has done stays.",
+        "Script that runs when the step or its host is removed. Default: none; the step's changes stay on the host.",
     ).optional(),
-    undoFile: nonEmptyText("File with this script; instead of `undo`.").optional(),
+    undoFile: nonEmptyText("File with the undo script; instead of `undo`.").optional(),
     timeoutSec: durationSec("Time limit for each script", 1800),
 });
 

@@ -64,7 +64,7 @@ export const mesosFlags = z
     .record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
     .default({})
     .describe(
-        "Additional Mesos flags, by their names without dashes (`offer_timeout: 30secs`). A flag that has its own field on this page is refused, and so are misspelt names and values with which Mesos would not start. Flags that only another build has are passed on with a warning. `${secret:NAME}` in a value stands for a secret of the stack.",
+        "Additional Mesos flags, by their names without dashes (`offer_timeout: 30secs`). A flag that has its own field on this page is refused, and so are misspelt names and values with which Mesos would not start. Flags that exist only in other builds of Mesos are passed on with a warning. `${secret:NAME}` in a value stands for a secret of the stack.",
     );
 
 /** Fields of every service that is rolled out host by host. */

@@ -41,14 +41,14 @@ export const zookeeperSchema = z
             .enum(["auto", "exclusive", "shared", "unmanaged"])
             .default("auto")
             .describe(
-                "Who may create top-level nodes. `exclusive`: only the site's own services. `shared`: every client. `auto`: `shared` as long as other clients use the ensemble, then `exclusive`. In these modes, only the site can change the root's permissions. `unmanaged` leaves them alone, as with `existing`.",
+                "Who may create top-level nodes. `exclusive`: only the site's own services. `shared`: every client. `auto`: `shared` as long as other clients use the ensemble, then `exclusive`. In these modes, only the site can change the root's permissions. `unmanaged` leaves the permissions alone, as with `existing`.",
             ),
         retiredIds: z
             .array(serverId)
             .default([])
             .describe("Server ids of former members. They must not be used again."),
         allowEven: booleanField(
-            "Accept an even number of members while you add or remove some. It tolerates no more failures than one member less.",
+            "Accept an even number of members while you add or remove some. Such an ensemble tolerates no more failures than an ensemble with one member fewer.",
             false,
         ),
         clientPort: tcpPort("for clients", 2181),
@@ -104,7 +104,7 @@ export const zookeeperSchema = z
             .array(z.string().min(1))
             .optional()
             .describe(
-                "Packages with ZooKeeper's jar and a Java runtime. Debian's package `zookeeper` is not needed, and depends on a desktop. Default: `libzookeeper-java` and `openjdk-17-jre-headless`; with `tarball`, only the latter.",
+                "Packages with ZooKeeper's jar and a Java runtime. Debian's package `zookeeper` is not needed, and depends on a desktop. Default: `libzookeeper-java` and `openjdk-17-jre-headless`; with `tarball`, only the Java runtime.",
             ),
         version: nonEmptyText(
             "Exact version of the first package. Default: the installed version, or the newest if none is installed.",

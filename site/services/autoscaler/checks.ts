@@ -15,7 +15,8 @@ function findObstacle(
     if (vm === undefined) return "is not of kind openstack";
     if (protect) return "is protected";
     if (offline) return "is offline";
-    if (vm.dataVolume !== undefined) return "has a data volume, which would be left behind each time";
+    if (vm.dataVolume !== undefined)
+        return "has a data volume, which would be left behind each time the machine is deleted";
     const use = uses.find(({ host, role }) => host === name && role !== "mesosAgent" && role !== "nodeExporter");
     if (use !== undefined) return `is also in ${use.path}`;
     // It would get firewall rules, on which Metronome depends.
@@ -48,7 +49,7 @@ function checkBackupStore({ site: { backup } }: CheckInput, report: Report): voi
     report.addWarning(
         "AUTOSCALER_BACKUP",
         "backup.to",
-        "is another folder on the autoscaler's host, so every resize leaves your backup of the state out of date",
+        "is a relative path, so the autoscaler saves the state to a folder on its own host, and your backup of the state is out of date after every resize",
         { value: backup.to, fix: "name a store with ssh:// or s3://, or a mounted folder by its absolute path" },
     );
 }

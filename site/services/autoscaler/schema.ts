@@ -18,7 +18,7 @@ export const autoscaleSchema = z
             .boolean()
             .optional()
             .describe(
-                "Running machines keep their image when it changes, and only new machines get the new one. Default: `up` replaces them.",
+                "When the image changes, running machines keep the old image, and only new machines get the new one. Default: `up` replaces the running machines.",
             ),
     })
     .describe(

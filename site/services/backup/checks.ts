@@ -6,9 +6,9 @@ import type { CheckInput, Report } from "../../checks/report";
 function checkS3({ to, timer, s3 }: BackupConfig, report: Report): void {
     const destination = [to, timer?.to].find((place) => place !== undefined && storeKindOf(place) === "s3");
     if (destination !== undefined && s3 === undefined)
-        report.addError("BACKUP_S3", "backup.s3", `${destination} needs the address of its store`, {
+        report.addError("BACKUP_S3", "backup.s3", `${destination} needs the endpoint of its S3 store`, {
             allowed: "{ endpoint: https://HOST[:PORT] }",
-            fix: "declare it, and set the stack's secrets backup-s3-access-key and backup-s3-secret-key",
+            fix: "declare `backup.s3`, and set the stack's secrets backup-s3-access-key and backup-s3-secret-key",
         });
     if (destination === undefined && s3 !== undefined)
         report.addError("BACKUP_S3", "backup.s3", "no backup uses this store", {
@@ -45,7 +45,7 @@ export function checkBackup({ site: { backup } }: CheckInput, report: Report): v
     if (timer.to !== to)
         report.addWarning("BACKUP_PLACES", "backup.timer.to", "`pulumi-mesos backup` uses another destination", {
             value: timer.to,
-            fix: "use the same destination, because a restore takes all parts from one; or choose it with --from",
+            fix: "use the same destination for both, because a restore reads all parts of a backup from one destination; or choose the destination with --from when you restore",
         });
     checkHostKeys(timer, report);
 }

@@ -53,7 +53,12 @@ function checkSettings(key: string, { path, before, user, login }: DataConfig, t
     const refuse = (field: string, value: string, message: string, fix: string): void =>
         report.addError("BACKUP_DATA_SETTING", pathOf(key, field), message, { value, fix });
     if (path !== undefined && !isReplaceable(path))
-        refuse("path", path, "a restore could not replace this directory", "name the data's own, without . or ..");
+        refuse(
+            "path",
+            path,
+            "a restore could not replace this directory",
+            "name a directory that holds only this data, without . or .. in its path",
+        );
     if (user !== undefined && before === undefined)
         refuse("user", user, "there is no command to run as this user", "remove it, or set `before`");
     const reference = /\$\{(secret|config):[^}]*\}/.exec(before ?? "")?.[0];
@@ -61,11 +66,16 @@ function checkSettings(key: string, { path, before, user, login }: DataConfig, t
         refuse(
             "before",
             reference,
-            "values of the stack are not filled in here",
-            "read it from a file that a setup step writes",
+            "references to the stack's secrets and configuration are not expanded in this command",
+            "read the value from a file that a setup step writes",
         );
     if (login !== undefined && storeKindOf(to) === "folder")
-        refuse("login", login, "a folder has no accounts", "remove it, or use an SSH or S3 store");
+        refuse(
+            "login",
+            login,
+            "the backup store is a folder, which has no accounts to log in to",
+            "remove it, or use an SSH or S3 store",
+        );
 }
 
 function checkHosts({ site, uses }: CheckInput, { key, config, hosts, source }: DataSet, report: Report): void {
@@ -106,7 +116,7 @@ export function checkBackupData(input: CheckInput, report: Report): void {
     const { site } = input;
     const { data = {}, timer } = site.backup ?? {};
     if (Object.keys(data).length > 0 && timer === undefined)
-        report.addError("BACKUP_DATA_TIMER", "backup.data", "the hosts have no store for it", {
+        report.addError("BACKUP_DATA_TIMER", "backup.data", "the hosts have no backup store to save this data to", {
             fix: "set `backup.to` to ssh://USER@HOST/FOLDER or s3://BUCKET/FOLDER",
         });
     const sets = listDataSets(site).filter(({ isImplied }) => isImplied !== true);
@@ -122,10 +132,10 @@ export function checkBackupData(input: CheckInput, report: Report): void {
             report.addError(
                 "BACKUP_DATA_SOURCE",
                 pathOf(set.key, "app"),
-                "only the site's own Marathon can be given volumes back",
+                "an app's volumes can be restored only if this stack runs Marathon itself",
                 {
                     value: set.source.app,
-                    fix: "let the app write a dump to a directory of its host, and name that in `path`",
+                    fix: "let the app write a dump to a directory of its host, and set `path` to that directory",
                 },
             );
     }

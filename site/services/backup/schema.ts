@@ -25,22 +25,24 @@ const dataSchema = z.strictObject({
         .regex(/^(\/[a-z0-9.-]+)+$/, { error: "must be the full id of an app or pod, such as /shop/db" })
         .optional()
         .describe(
-            "App or pod whose persistent volumes are saved. With `path`, the one that uses the directory: a restore stops it meanwhile.",
+            "App or pod whose persistent volumes are saved. With `path`, the app or pod that uses the directory, and is stopped during a restore.",
         ),
     path: absolutePath("Directory on each of the hosts. Other file systems below it are left out.").optional(),
     volume: nonEmptyText("Id of a persistent volume in `reservations`.").optional(),
     workload: nonEmptyText(
         "`builds` for the build store, `analysis` for the notebooks of all users, `productions` or `validations` for all such campaigns, or e.g. `productions.NAME` for one.",
     ).optional(),
-    hosts: hostList("For `app` and `path`: the hosts that may have the data. Only they get its password")
+    hosts: hostList(
+        "For `app` and `path`: the hosts that may have the data. Only these hosts get the password of its backups",
+    )
         .min(1)
         .optional(),
-    pool: nonEmptyText("Pool of these hosts; instead of `hosts`.").optional(),
+    pool: nonEmptyText("Pool whose hosts may have the data; instead of `hosts`.").optional(),
     before: nonEmptyText(
         "Shell command that runs in each directory or volume before it is saved, such as a database's dump. If it fails, nothing is saved or deleted.",
     ).optional(),
-    user: nonEmptyText("User of that command. Default: the owner of the directory.").optional(),
-    beforeTimeoutSec: durationSec("Time limit for that command", 3600),
+    user: nonEmptyText("User that runs the `before` command. Default: the owner of the directory.").optional(),
+    beforeTimeoutSec: durationSec("Time limit for the `before` command", 3600),
     exclude: z
         .array(z.string().regex(/^[^/]/, { error: "must be relative to the directory, such as cache or **/*.tmp" }))
         .default([])
@@ -50,8 +52,10 @@ const dataSchema = z.strictObject({
         .int()
         .min(1)
         .optional()
-        .describe("Keeps this many of the latest snapshots, and one for each of as many days. Default: `backup.keep`."),
-    keepMonthly: integerField("Also keeps one snapshot for each of this many months.", 0, 0),
+        .describe(
+            "Number of latest snapshots to keep. The same number of daily snapshots is kept too. Default: `backup.keep`.",
+        ),
+    keepMonthly: integerField("Number of monthly snapshots to keep in addition.", 0, 0),
     login: plainName
         .optional()
         .describe(
@@ -71,7 +75,7 @@ const timerSchema = z.strictObject({
     at: timesOfDay
         .default(["02:30"])
         .describe(
-            "Times of the daily backups, by the hosts' clocks. A backup that was missed while a host was off is made when it starts.",
+            "Times of the daily backups, by the hosts' clocks. A backup that was missed while a host was off is made when the host starts.",
         ),
     to: z
         .string()
@@ -86,12 +90,14 @@ const timerSchema = z.strictObject({
         .enum(["perHost", "shared"])
         .default("perHost")
         .describe(
-            "`perHost`: an agent can change only its own backups. On an SSH store, `up` allows a confined key for each host; for S3, each agent with data needs the secrets `backup-s3-access-key-HOST` and `backup-s3-secret-key-HOST`; a folder is refused for such agents. `shared`: all hosts get one login, with which each can delete every backup. For SSH, that is the private key in the stack's secret `backup-key`.",
+            "`perHost`: an agent can change only its own backups. On an SSH store, `up` authorizes a restricted key for each host; for S3, each agent with data needs the secrets `backup-s3-access-key-HOST` and `backup-s3-secret-key-HOST`; a folder cannot be the store if any agent has data. `shared`: all hosts get the same login, so each host can delete every backup. For SSH, the login is the private key in the stack's secret `backup-key`.",
         ),
     hostKeys: z
         .array(z.string().regex(hostKey, { error: "must be `type key`, as in known_hosts without the host's name" }))
         .default([])
-        .describe("Host keys of the SSH store. No other key is accepted. If there are none, `up` reads them there."),
+        .describe(
+            "Host keys of the SSH store. No other key is accepted. If the list is empty, `up` reads the keys from the store.",
+        ),
     ...rolloutFields(60),
 });
 
@@ -131,7 +137,7 @@ const sectionSchema = z.strictObject({
     to: backupLocation
         .default("backups")
         .describe(
-            "Destination: `ssh://user@host[:port]/folder`, `s3://bucket[/folder]` (see `s3`), or a folder of this machine (relative to the project's folder), which the hosts cannot save their data to.",
+            "Destination: `ssh://user@host[:port]/folder`, `s3://bucket[/folder]` (see `s3`), or a folder of this machine (relative to the project's folder). The hosts cannot save their data to such a folder.",
         ),
     s3: s3Schema.optional(),
     keep: integerField(
@@ -139,26 +145,26 @@ const sectionSchema = z.strictObject({
         14,
     ),
     programs: booleanField(
-        "Deployments and `pulumi-mesos backup` also keep the Mesos, Marathon and Metronome that the hosts run, each release once. `restore` then does not need their sources.",
+        "Deployments and `pulumi-mesos backup` also save one copy of each release of Mesos, Marathon and Metronome that the hosts run. `restore` then does not need the original sources.",
         true,
     ),
     timer: z
         .union([z.literal(false), timerSchema])
         .optional()
         .describe(
-            "Daily backups by the hosts themselves. A systemd timer runs on every ZooKeeper host and on every master; the leader of each makes the backup. The hosts do not have Pulumi's state: each deployment saves it. `false`: the hosts save nothing, not even data. Default: on, if `to` is `ssh://user@…` or `s3://…`.",
+            "Daily backups by the hosts themselves. A systemd timer runs on every ZooKeeper host and on every master; the ZooKeeper leader and the leading master make the backups. Pulumi's state is saved by each deployment instead, because the hosts do not have it. `false`: the hosts save nothing, not even data. Default: on, if `to` is `ssh://user@…` or `s3://…`.",
         ),
     data: z
         .record(plainName, dataSchema)
         .optional()
         .describe(
-            "Further data, or other settings for some, by names of your choice. The hosts save the workloads' data, persistent volumes and the directories that apps and jobs write to without an entry. Default: none.",
+            "Additional data to save, or different settings for data that is already saved, by names of your choice. Even without an entry, the hosts save the workloads' data, persistent volumes, and the directories that apps and jobs write to. Default: none.",
         ),
     exclude: z
         .array(nonEmptyText("A name."))
         .default([])
         .describe(
-            "Data that is not saved, by the names that `check` lists, such as `analysis` or `productions.pilot`. `*`: all that has no entry in `data`.",
+            "Data that is not saved, by the names that `check` lists, such as `analysis` or `productions.pilot`. `*`: all data that has no entry in `data`.",
         ),
     maxAgeHours: z
         .number()
@@ -186,7 +192,7 @@ export const backupSchema = z
     .transform((section) => (section === false ? undefined : completeTimer(section)))
     .optional()
     .describe(
-        "Backups of ZooKeeper's data, the masters' registry, Pulumi's state, the programs and all data. `false`: the site is meant to have none. Default: none, with a warning.",
+        "Backups of ZooKeeper's data, the masters' registry, Pulumi's state, the programs and all data. `false`: the site deliberately has no backups. Default: none, with a warning.",
     );
 
 export const rehearsalSchema = z

@@ -53,8 +53,8 @@ function checkMesosDns(site: SiteConfig, report: Report): void {
 function checkMesosDnsAddresses({ site, hosts, uses }: CheckInput, report: Report): void {
     if (site.discovery?.mesosDns === undefined) return;
     for (const [role, message] of [
-        ["nameServer", "Mesos-DNS crashes if its host's address is a name"],
-        ["mesosMaster", "Mesos-DNS crashes when it starts without ZooKeeper if a master's address is a name"],
+        ["nameServer", "Mesos-DNS crashes if its host's address is a DNS name"],
+        ["mesosMaster", "Mesos-DNS crashes when it starts without ZooKeeper if a master's address is a DNS name"],
     ] as const) {
         const named = uses
             .filter((use) => use.role === role)
@@ -81,7 +81,7 @@ function checkBalancerCertificates(site: SiteConfig, report: Report): void {
         if (!/^[a-z0-9][a-z0-9.-]*$/.test(name) || name === SITE_CERTIFICATE)
             report.addError("TLS_CERTIFICATE", path, "a certificate cannot have this name", {
                 value: name,
-                allowed: `lower-case letters, digits, dots and dashes; "${SITE_CERTIFICATE}" is that of the site's own authority`,
+                allowed: `lower-case letters, digits, dots and dashes; "${SITE_CERTIFICATE}" is reserved for the certificate that the site's own authority signs`,
                 fix: "rename it",
             });
         checkNamedCertificate(`${path}.certificate`, certificate, report);
@@ -95,7 +95,7 @@ function checkSharedAddress({ site, hosts, uses }: CheckInput, report: Report): 
         if (routerId !== undefined)
             report.addError("SHARED_ADDRESS", "loadBalancer.routerId", "has no effect without `sharedAddress`", {
                 value: routerId,
-                fix: "set that too, or remove this",
+                fix: "set `sharedAddress` too, or remove `routerId`",
             });
         return;
     }
@@ -127,7 +127,7 @@ function checkSharedAddress({ site, hosts, uses }: CheckInput, report: Report): 
                 `most clouds refuse a shared address unless the project owns the network ${existing}`,
                 {
                     value,
-                    fix: "on somebody else's network, remove it, and let the cloud's own load balancer or a DNS alias watch /healthy",
+                    fix: "if another project owns the network, remove `sharedAddress`, and let the cloud's own load balancer or a DNS alias watch /healthy",
                 },
             );
     }

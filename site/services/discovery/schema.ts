@@ -22,7 +22,7 @@ export const loadBalancerSchema = z
             .ipv4({ error: "must be an IPv4 address such as 10.1.2.50" })
             .optional()
             .describe(
-                "A free address in the subnet of these hosts. keepalived gives it to one of them, and moves it when that one stops. Default: none.",
+                "A free address in the subnet of these hosts. keepalived assigns the address to one of the hosts, and moves it to another when that host stops. Default: none.",
             ),
         routerId: z
             .int()
@@ -91,11 +91,11 @@ export const discoverySchema = z
             ),
         port: tcpPort("and UDP port for DNS queries", 53),
         ttlSec: integerField("Time for which clients may cache an answer, in seconds.", 5, 0),
-        pollSec: durationSec(`${pollingMeaning}; with \`mesosDns\`, at which the masters are polled`, 10),
+        pollSec: durationSec(`${pollingMeaning}; with \`mesosDns\`, the interval at which the masters are polled`, 10),
         mesosDns: mesosDnsSchema
             .optional()
             .describe(
-                "Use Mesos-DNS, which takes the tasks of all frameworks from the masters. Default: the project's own name server, which knows Marathon's apps and their health.",
+                "Use Mesos-DNS, which takes the tasks of all frameworks from the masters. Default: the project's own name server, which tracks Marathon's apps and their health.",
             ),
         ...rolloutFields(120),
     })

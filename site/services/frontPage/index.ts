@@ -14,7 +14,7 @@ function checkFrontPage({ site: { frontPage, loadBalancer } }: CheckInput, repor
         if (!/^[\d.]+\/\d{1,2}$/.test(value) || parseCidr(value) === undefined)
             report.addError("FRONT_PAGE_NETWORK", `frontPage.from[${index}]`, "is not a network", {
                 value,
-                allowed: "an IPv4 network without bits beyond its prefix",
+                allowed: "an IPv4 network in CIDR notation, with no host bits set",
                 fix: "write a network like 10.1.2.0/24, one address like 10.1.2.3/32, and everybody as 0.0.0.0/0",
             });
     if (names.length > 0 && loadBalancer === undefined)

@@ -11,7 +11,7 @@ export const frontPageSchema = z
             .array(z.string())
             .min(1)
             .describe(
-                "Networks that may read the page, such as `10.1.2.0/24`. The server refuses all others, and the firewall follows.",
+                "Networks that may read the page, such as `10.1.2.0/24`. The server refuses all other networks, and the firewall rules are derived from this list.",
             ),
         port: tcpPort("of the page", 4051),
         names: z
@@ -22,7 +22,7 @@ export const frontPageSchema = z
             )
             .optional()
             .describe(
-                "Host names that the load balancers redirect to the page, as they do their own addresses. Default: none.",
+                "Host names that the load balancers redirect to the page. They also redirect requests for their own addresses. Default: none.",
             ),
         everySec: durationSec("Interval at which the page's data is collected", 10),
         ...rolloutFields(120),

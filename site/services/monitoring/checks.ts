@@ -15,7 +15,7 @@ function checkAlertmanagers(
             fix: "keep either `tokenSecret`, or `user` and `passwordSecret`",
         });
     else if ((user === undefined) !== (passwordSecret === undefined))
-        report.addError("MONITORING_LOGIN", path, "has only half of a login", {
+        report.addError("MONITORING_LOGIN", path, "has a user without a password, or a password without a user", {
             fix: "set both `user` and `passwordSecret`",
         });
     if (ca !== undefined) checkAuthorities(`${path}.ca`, ca, report);
@@ -34,10 +34,15 @@ function checkAlertmanagers(
                 fix: "use https://…, or remove `ca`",
             });
         else if ((passwordSecret ?? tokenSecret) !== undefined)
-            report.addWarning("MONITORING_PLAIN_LOGIN", at, "gets the login without encryption", {
-                value,
-                fix: "use https://…",
-            });
+            report.addWarning(
+                "MONITORING_PLAIN_LOGIN",
+                at,
+                "does not use HTTPS, so the credentials are sent unencrypted",
+                {
+                    value,
+                    fix: "use https://…",
+                },
+            );
     }
 }
 
@@ -52,7 +57,7 @@ const OWN_LABELS = ["alertname", "cluster", "severity"];
 function findSlip(expr: string): { readonly message: string; readonly fix: string } | undefined {
     const code = expr.replace(STRING_OR_COMMENT, (text) => (text.startsWith("#") ? "" : "_")).trim();
     const quote = /["'`]/.exec(code)?.[0];
-    if (quote !== undefined) return { message: "has a string without an end", fix: `add the closing ${quote}` };
+    if (quote !== undefined) return { message: "has an unterminated string", fix: `add the closing ${quote}` };
     const open: string[] = [];
     for (const bracket of code.match(/[()[\]{}]/g) ?? []) {
         const closer = CLOSERS[bracket];
@@ -71,7 +76,7 @@ function findSlip(expr: string): { readonly message: string; readonly fix: strin
 function checkRule(name: string, { expr, summary, page, labels = {} }: Rules[string], report: Report): void {
     const pathOf = (...keys: string[]): string => formatPath(["monitoring", "rules", name, ...keys]);
     if (!NAME.test(name))
-        report.addError("RULE_NAME", pathOf(), "is not a name for an alert", {
+        report.addError("RULE_NAME", pathOf(), "is not a valid alert name", {
             value: name,
             allowed: NAME_FORM,
             fix: "write it like LoadHigh",
@@ -85,7 +90,7 @@ function checkRule(name: string, { expr, summary, page, labels = {} }: Rules[str
         });
     for (const [field, value] of Object.entries({ summary, page }))
         if (value !== undefined && value.lastIndexOf("{{") > value.lastIndexOf("}}"))
-            report.addError("RULE_TEMPLATE", pathOf(field), "has a template without an end", {
+            report.addError("RULE_TEMPLATE", pathOf(field), "has an unclosed template", {
                 value,
                 allowed: "text with templates such as {{ $labels.instance }}",
                 fix: "add the closing }}",
@@ -110,10 +115,15 @@ export function checkMonitoring({ site: { monitoring } }: CheckInput, report: Re
     checkAlertRules(rules, report);
     checkAlertmanagers(monitoring, report);
     if (alerts.forSec < everySec)
-        report.addError("MONITORING_FOR", "monitoring.alerts.forSec", "is shorter than the interval between metrics", {
-            value: alerts.forSec,
-            allowed: `at least ${everySec}, the value of everySec`,
-        });
+        report.addError(
+            "MONITORING_FOR",
+            "monitoring.alerts.forSec",
+            "is shorter than the interval at which metrics are collected",
+            {
+                value: alerts.forSec,
+                allowed: `at least ${everySec}, the value of everySec`,
+            },
+        );
     if (alertmanagers.length === 0)
         report.addWarning("MONITORING_SILENT", "monitoring.alertmanagers", "alerts are not sent to anybody", {
             fix: "add the host:port or URL of each Alertmanager, or check Prometheus' page regularly",

@@ -37,7 +37,7 @@ const ruleSchema = z
     .strictObject({
         expr: nonEmptyText("Condition in PromQL. Each series of its result is one alert."),
         summary: nonEmptyText(
-            "One line for people. It can use Prometheus' templates, such as `{{ $labels.instance }}`.",
+            "One-line summary of the alert. It can use Prometheus' templates, such as `{{ $labels.instance }}`.",
         ),
         severity: z.enum(["warning", "critical"]).default("warning").describe("Value of the label `severity`."),
         forSec: z
@@ -67,7 +67,7 @@ const alertmanagerAccessSchema = z
             .string()
             .optional()
             .describe(
-                "Certificates, in PEM format, of the authorities that may have signed those of the Alertmanagers. Default: the authorities that the host trusts.",
+                "Certificates, in PEM format, of the authorities that may have signed the Alertmanagers' certificates. Default: the authorities that the host trusts.",
             ),
     })
     .describe("Login and certificate authorities for all of `alertmanagers`. Default: none.");
@@ -89,7 +89,7 @@ export const monitoringSchema = z
             .max(100)
             .default(50)
             .describe(
-                "Share of their file system that the metrics may take. Beyond it, the oldest are deleted before `keepDays`.",
+                "Maximum share of the file system that stored metrics may use. Above this limit, the oldest metrics are deleted even if they are newer than `keepDays`.",
             ),
         alertmanagers: z
             .array(

@@ -9,7 +9,10 @@ export const relaySchema = z
             .array(z.union([z.string().min(1), z.int().min(0)]))
             .min(1)
             .describe("Users of these hosts that get the framework's rights, by name or id. They are not created."),
-        port: tcpPort("of the relay. It must be below 1024, where no ordinary user can take the relay's place", 505),
+        port: tcpPort(
+            "of the relay. It must be below 1024, so that no unprivileged user can listen on it and pose as the relay",
+            505,
+        ),
         schedulerPorts: z
             .array(portRange)
             .default([])
