@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { parse, stringify } from "yaml";
 import { addressOf } from "../../lab/settings.mjs";
 import { ssh } from "../../lab/hosts.mjs";
-import { onFreshSite, settings, stackText, UP } from "./lab.mjs";
+import { onFreshSite, settings, stackTextWithoutTls, UP } from "./lab.mjs";
 import {
     best,
     engine,
@@ -37,7 +37,7 @@ const host = (number) => `${settings.prefix}${number}`;
 
 /** The lab's site with Marathon's stand-in. */
 function siteText() {
-    const { config } = parse(stackText(10));
+    const { config } = parse(stackTextWithoutTls());
     config["pulumi-mesos:site"].marathon = {
         members: [host(1), host(2)],
         package: { name: "marathon-stand-in" },

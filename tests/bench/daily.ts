@@ -8,11 +8,24 @@ function judgeCommand({ title, now, before }: Comparison): PartResult["goals"][n
     return judgeAgainstRelease(title, now, before, "wall");
 }
 
+/** Takes the lab of version 1.4 to today's defaults. It has no firewall for bare metal. */
+const STEPS = [
+    { "zookeeper.tls": { mode: "accepted" }, "masters.tls": { mode: "offered" } },
+    { "zookeeper.tls": { mode: "offered" }, "marathon.tls": { issuer: "site" }, "metronome.tls": { issuer: "site" } },
+    { "zookeeper.tls": { mode: "required" }, "masters.tls": { mode: "required" }, "pages.tls": { mode: "required" } },
+];
+
 export async function measurePart(): Promise<PartResult> {
-    const results = await compareLabs(new Lab(projectDir, 1), new Lab((await openRelease()).projectDir, 2));
+    const before = new Lab((await openRelease()).projectDir, 2);
+    const results = await compareLabs(new Lab(projectDir, 1), before, async () => {
+        for (const fields of STEPS) await before.change(fields);
+    });
     return {
         goals: results.map(judgeCommand),
         tables: tabulate(results, RELEASE),
-        notes: ["Each commit has its own lab, with its own example. The greeting includes the preview of `up --yes`."],
+        notes: [
+            "Each commit has its own lab, with its own example. Both require TLS; only this commit has a firewall.",
+            "The greeting includes the preview of `up --yes`.",
+        ],
     };
 }

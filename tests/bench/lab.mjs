@@ -53,9 +53,19 @@ export const stackText = (syncLimit) => {
     const text = localizeText(readFileSync(join(projectDir, "lab", "Pulumi.lab.yaml"), "utf8"), settings);
     const changed = text.replace(/^( +)heapMiB: .*$/m, `$&\n$1syncLimit: ${syncLimit}`);
     if (changed === text) throw new Error("lab/Pulumi.lab.yaml has no heapMiB to put syncLimit beside");
-    // The shell scripts that deployments are compared with make no certificates. The part `tls` measures what those cost.
-    return changed.replace(/^( +)(zookeeper|masters):$/gm, "$&\n$1  tls: false");
+    return changed;
 };
+
+const withTls = (text, value) => text.replace(/^( +)(zookeeper|masters):$/gm, `$&\n$1  tls: ${value}`);
+
+/** For the parts that compare with scripts which speak plain HTTP. */
+export const stackTextWithoutTls = () => withTls(stackText(10), false);
+
+/** Today's defaults, as version 1.4 spells them. It has no firewall for bare metal. */
+const releaseText = (syncLimit) =>
+    withTls(stackText(syncLimit), "{mode: required}")
+        .replace(/^ +backup: false.*\n/m, "")
+        .replace(/^( +)firewall: .*/m, "$1taskUsers: separate");
 
 function planOf(text, dir) {
     const file = join(dir, "stack.yaml");
@@ -159,14 +169,14 @@ async function emptyProgram() {
 }
 
 /** The tools to compare: each with its own way to set a syncLimit, to do nothing, and to tell who may look. */
-async function ours(create = project) {
-    const p = await create("lab", { lab: stackText(10) });
+async function ours(create = project, declare = stackText) {
+    const p = await create("lab", { lab: declare(10) });
     const file = join(p.dir, "Pulumi.lab.yaml");
     const salt = /^encryptionsalt:.*$/m.exec(readFileSync(file, "utf8"))?.[0] ?? "";
     const { pulumi } = await engine();
     const go = (more = []) => p.run([...UP, ...more], { timeoutSec: 900 });
     return {
-        converge: (limit) => (writeFileSync(file, `${stackText(limit)}${salt}\n`), go()),
+        converge: (limit) => (writeFileSync(file, `${declare(limit)}${salt}\n`), go()),
         noop: async () => {
             const result = await go(["--refresh"]);
             if (/ (created|updated|deleted|replaced)\b/.test(result.output))
@@ -186,7 +196,7 @@ async function ours(create = project) {
 
 async function plain(kind) {
     const dir = scratch(kind);
-    const secrets = makeSecrets(planOf(stackText(10), dir));
+    const secrets = await makeSecrets(planOf(stackText(10), dir));
     const ansiblePlaybook = await ensureAnsible();
     let plan;
     const write = (limit) => {
@@ -217,6 +227,7 @@ async function plain(kind) {
         },
         site: async () => ({
             endpoints: plan.endpoints,
+            authorities: secrets.authorities,
             operator: { principal: plan.operator.principal, secret: secrets[plan.operator.secret] },
         }),
     };
@@ -236,7 +247,7 @@ export async function lab() {
     const tools = {
         ssh: () => plain("ssh"),
         ours,
-        before: () => ours(release.project),
+        before: () => ours(release.project, releaseText),
         ansible: () => plain("ansible"),
     };
     const runs = {};
@@ -312,7 +323,8 @@ export async function lab() {
         notes: [
             `Hosts' CPU is counted until the site is healthy and ${REST_SEC} s more, so it holds what six idle hosts with their services use: ${round(idle, 3)} CPU s a second.`,
             "Ours and the shell script wait for the same health: followers in sync, masters up, agents registered. Ansible does not, so its wall time ends before the site serves.",
-            "All three put the same texts, packages and units on the hosts. Ours and the shell script restart ZooKeeper's leader last.",
+            "All three put the same texts, packages and units on the hosts: the defaults, with TLS and the firewall. The script and Ansible get their certificates ready-made.",
+            `${RELEASE} has TLS and separate users too, but no firewall. Ours and the shell script restart ZooKeeper's leader last.`,
         ],
     };
 }

@@ -1,21 +1,23 @@
 // The same work without us: the texts of a plan put on the hosts by one shell script per host, and by an Ansible playbook
 // as a competent administrator writes it, with Ansible's default settings.
-import { randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
+import { bundle, projectDir, scratch } from "./lib.mjs";
 
-/** Values for the plan's secrets; the same for both. */
-export function makeSecrets(plan) {
-    return Object.fromEntries(
-        plan.secrets.map(({ name, length }) => [name, randomBytes(length).toString("hex").slice(0, length)]),
-    );
-}
+const { fillContent, makeValues } = createRequire(import.meta.url)(
+    bundle("tests/bench/contents.ts", join(scratch("contents"), "contents.cjs")),
+);
 
-const fill = (text, secrets) => text.replace(/@@secret:([a-z0-9-]+)(?::\w+)*@@/g, (_, name) => secrets[name]);
+/** The plan's secrets and certificates. They are made before the clock starts. */
+export const makeSecrets = makeValues;
 
-/** Host → its services, in the order in which they are set up: ZooKeeper, master, agent. */
+const fill = (text, secrets) => fillContent(text, secrets, projectDir);
+
+/** Host → its services, in the order in which they are set up: firewall, ZooKeeper, master, agent. */
 function services(plan) {
-    const all = [...plan.zookeeper.members, ...plan.masters.members, ...plan.pools.flatMap(({ agents }) => agents)];
+    const agents = plan.pools.flatMap((pool) => pool.agents);
+    const all = [...plan.firewalls, ...plan.zookeeper.members, ...plan.masters.members, ...agents];
     const hosts = new Map();
     for (const spec of all) hosts.set(spec.host, [...(hosts.get(spec.host) ?? []), spec]);
     return hosts;
@@ -35,7 +37,7 @@ put() { # put PATH MODE OWNER GROUP, content on stdin; true when it was changed
 
 function serviceScript(spec, secrets) {
     const [unit] = Object.keys(spec.units);
-    const lines = ["restart="];
+    const lines = ["restart= reload="];
     lines.push(`pkgs ${spec.packages.map(({ name }) => name).join(" ")}`);
     for (const { name, home } of spec.users)
         lines.push(
@@ -45,12 +47,13 @@ function serviceScript(spec, secrets) {
         lines.push(`dir ${path} ${mode} ${owner} ${group}`);
     for (const [path, file] of Object.entries(spec.files)) {
         const text = fill(file.content, secrets);
+        const restart = spec.units[unit].restartOn.includes(path) ? "&& restart=1 || :" : "&& reload=1 || :";
         const body = text.endsWith("\n")
-            ? `<<'END_OF_TEXT' && restart=1 || :\n${text}END_OF_TEXT`
-            : `< <(printf %s ${quote(text)}) && restart=1 || :`;
+            ? `<<'END_OF_TEXT' ${restart}\n${text}END_OF_TEXT`
+            : `< <(printf %s ${quote(text)}) ${restart}`;
         lines.push(`put ${path} ${file.mode} ${file.owner} ${file.group} ${body}`);
     }
-    lines.push(`if [ "$restart" ]; then systemctl daemon-reload; fi
+    lines.push(`if [ "$restart$reload" ]; then systemctl daemon-reload; fi
 systemctl is-enabled -q ${unit} || systemctl -q enable ${unit}
 if ! systemctl is-active -q ${unit}; then systemctl start ${unit}; echo "changed: ${unit} started"
 elif [ "$restart" ]; then ${spec.service.kind === "mesosAgent" ? `systemctl restart ${unit}` : `echo "restart ${unit}"`}; fi`);
@@ -65,7 +68,7 @@ function healthFunctions({ zookeeper, masters, pools }) {
     );
     return `declare -A address=(${addresses.join(" ")})
 zk() { { echo $2 >&3; cat <&3; } 3<>/dev/tcp/\${address[$1]}/2181; } 2>/dev/null
-metrics() { curl -fs -K operator.curl http://\${address[$1]}:5050/metrics/snapshot; }
+metrics() { curl -fs -K operator.curl --cacert authority.pem https://\${address[$1]}:5050/metrics/snapshot; }
 zk_leads() { zk $1 srvr | grep -q '^Mode: leader'; }
 master_leads() { metrics $1 | grep -q 'elected":1'; }
 zk_in_sync() {
@@ -92,6 +95,7 @@ export function sshScripts(dir, plan, secrets, settings) {
         );
     const { principal, secret } = plan.operator;
     writeFileSync(join(dir, "operator.curl"), `user = "${principal}:${secrets[secret]}"\n`, { mode: 0o600 });
+    writeFileSync(join(dir, "authority.pem"), secrets.authorities);
     // All hosts at once; a quorum's members that have to restart then do so one by one, the leader last.
     const all = join(dir, "all.sh");
     writeFileSync(
@@ -142,10 +146,11 @@ const PLAY = (group, facts) => `- hosts: ${group}
 `;
 
 const RESTART = {
+    firewalls: "systemctl restart 'pulumi-mesos-firewall-*'",
     zookeeper:
         "systemctl restart zookeeper; for i in $(seq 300); do echo srvr | nc -w 1 localhost 2181 2>/dev/null | grep -q ^Mode && exit 0; sleep .2; done; exit 1",
     masters:
-        "systemctl restart mesos-master; for i in $(seq 300); do curl -fso /dev/null http://$(hostname):5050/health && exit 0; sleep .2; done; exit 1",
+        "systemctl restart mesos-master; for i in $(seq 300); do curl -fso /dev/null --cacert /etc/mesos/master-tls-authorities.pem https://$(hostname):5050/health && exit 0; sleep .2; done; exit 1",
     agents: "systemctl restart mesos-agent",
 };
 
@@ -161,6 +166,7 @@ function listDirectories({ directories, files }) {
 /** Writes playbook, inventory and files; @returns the arguments after `ansible-playbook` */
 export function ansibleSite(dir, plan, secrets, settings) {
     const groups = {
+        firewalls: plan.firewalls,
         zookeeper: plan.zookeeper.members,
         masters: plan.masters.members,
         agents: plan.pools.flatMap(({ agents }) => agents),
@@ -195,8 +201,9 @@ export function ansibleSite(dir, plan, secrets, settings) {
         }
     }
     writeFileSync(join(dir, "hosts.json"), JSON.stringify({ all: { hosts: hostvars, children } }), { mode: 0o600 });
-    // Facts once a host: the masters are on ZooKeeper's hosts.
-    writeFileSync(join(dir, "site.yml"), PLAY("zookeeper", true) + PLAY("masters", false) + PLAY("agents", true));
+    // Facts once a host: all hosts have a firewall.
+    const plays = Object.keys(groups).map((group) => PLAY(group, group === "firewalls"));
+    writeFileSync(join(dir, "site.yml"), plays.join(""));
     writeFileSync(join(dir, "ansible.cfg"), "[defaults]\n");
     return ["-i", join(dir, "hosts.json"), join(dir, "site.yml")];
 }

@@ -21,7 +21,9 @@ function declareSite(recipient: string): string {
     const to = `ssh://root@${settings.net}.${10 + STORE}/srv/store`;
     const data = { bulk: { path: DATA, hosts: [`${settings.prefix}${AGENT}`] } };
     const backup = JSON.stringify({ recipients: [recipient], to, data });
-    return `${stackText(10).replace(/^ {6}relval:\n( {8}.*\n)+/m, "")}    backup: ${backup}\n`;
+    return stackText(10)
+        .replace(/^ {6}relval:\n( {8}.*\n)+/m, "")
+        .replace(/backup: false.*/, `backup: ${backup}`);
 }
 
 function restoreWithRestic(): Promise<Measured> {

@@ -9,7 +9,7 @@ import { ssh } from "../../lab/hosts.mjs";
 import { addressOf } from "../../lab/settings.mjs";
 import { projectDir } from "../../toolchain/places.mjs";
 import { Failure } from "../../toolchain/steps.mjs";
-import { onFreshSite, settings, stackText } from "./lab.mjs";
+import { onFreshSite, settings, stackTextWithoutTls } from "./lab.mjs";
 import { bundle, engine, measure, note, ratio, round, scratch } from "./lib.mjs";
 import { recovery } from "./recovery.mjs";
 
@@ -41,7 +41,7 @@ async function prepare() {
 
 /** The lab's site, changed so that the framework can keep its nodes in ZooKeeper and run its workers as `nobody`. */
 function siteText() {
-    const { config } = parse(stackText(10));
+    const { config } = parse(stackTextWithoutTls());
     const site = config["pulumi-mesos:site"];
     site.zookeeper.root = "shared";
     site.frameworks.tester.users.push("nobody");
