@@ -32,7 +32,7 @@ function explainUnreadable(path: string, { code }: NodeJS.ErrnoException): Issue
 
 function skipFile(path: string, reason: string, { warnings }: FolderContents): void {
     const fix =
-        "rename it if it holds a definition, which is otherwise removed from the server; else move it out of the folder";
+        "if the file holds a definition, rename it, or that definition is removed from the server; otherwise, move the file out of the folder";
     warnings.push(fileIssue("FILE_SKIPPED", path, `is not read: ${reason}`, fix));
 }
 

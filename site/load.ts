@@ -134,7 +134,7 @@ function checkKeys(
         const similar = keys.find((key) => key.endsWith(":site")) ?? findNearest(siteKey, keys);
         const advice = hasEnvironment
             ? "move it here from the stack's `environment`, which only the engine reads"
-            : "see README.md for the shortest one";
+            : "see README.md for a minimal site";
         const fix = similar === undefined ? advice : `rename ${similar} to ${siteKey}`;
         const issue = makeIssue("SITE_MISSING", `config["${siteKey}"]`, "the stack file declares no site", { fix });
         return [{ ...issue, line: similar === undefined ? undefined : lineOf(similar) }];

@@ -74,7 +74,7 @@ export function listOpenPorts(site: SiteConfig, plan: SitePlan): OpenPorts[] {
         if (![...hosts].some(isEnforced)) continue;
         const openTo = from.map((source) => (source === "hosts" ? HOSTS : source)).join(", ");
         for (const port of ports)
-            entries.push({ service: name, port: formatPort(port), openTo, protection: "up to its program" });
+            entries.push({ service: name, port: formatPort(port), openTo, protection: "depends on the program" });
     }
     const lines = groupBy(entries, ({ service, openTo, protection }) => [service, openTo, protection].join("\n"));
     return [...lines.values()].map((line) => {

@@ -62,7 +62,7 @@ const frameworkSchema = z
             // `withTaskUsers` replaces it, so editors and the reference must not show it.
             .meta({ default: undefined })
             .describe(
-                "System users that its tasks may run as. The first is that of tasks which name none. Default: `task-PRINCIPAL`, which the pools create; `nobody` with `taskUsers: shared`.",
+                "System users that its tasks may run as. The first is used for tasks that do not specify a user. Default: `task-PRINCIPAL`, which the pools create; `nobody` with `taskUsers: shared`.",
             ),
         reserve: booleanField(
             "Let the framework reserve resources and create volumes in its roles, and release its own.",
@@ -79,7 +79,7 @@ const frameworkSchema = z
 const readerSchema = z
     .strictObject({
         agents: booleanField(
-            "Also let it read the agents' containers and metrics. Agents restart in place to learn its secret.",
+            "Also let the reader read the agents' containers and metrics. Agents restart in place to load its secret.",
             true,
         ),
         sandboxes: z
@@ -124,7 +124,7 @@ const fieldsBeforeWorkloads = {
         .enum(["separate", "shared"])
         .default("separate")
         .describe(
-            "Users of tasks for which this file names none. `separate`: each framework, the builds and their store get a user of their own, and other work may not use the last two. `shared`: all run as `nobody`, and can read each other's files.",
+            "System users for tasks that have no user set in this file. `separate`: each framework, the builds and the build store get a user of their own, and other work may not run as the user of the builds or of the store. `shared`: all run as `nobody`, and can read each other's files.",
         ),
     certificates: certificatesSchema.prefault({}),
     secrets: secretsSchema.optional(),

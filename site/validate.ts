@@ -93,7 +93,7 @@ function checkConfirm({ site: { confirm, cluster } }: CheckInput, report: Report
     if (confirm === undefined) return;
     const wrong = parseConsents(confirm).filter((text) => !isNarrowConsent(text) || !text.startsWith(`${cluster}:`));
     if (wrong.length === 0)
-        report.addWarning("CONFIRM_SET", "confirm", "refused changes are allowed", {
+        report.addWarning("CONFIRM_SET", "confirm", "is set, so changes that up would otherwise refuse are allowed", {
             fix: "remove it after the change",
         });
     else

@@ -57,18 +57,21 @@ export function readWorkFile(
         return refuse(undefined, "holds no definition", { fix: "restore its content, or delete the file" });
     if (documents.length > 1 || !isObject(document))
         return refuse(undefined, `must hold one ${kinds.join(" or ")}`, {
-            fix: `write one map that begins with \`kind: ${kinds[0]}\`, and give others their own files`,
+            fix: `write one map that begins with \`kind: ${kinds[0]}\`, and move any other definitions to their own files`,
         });
     const { kind, name = basename(file, extname(file)), ...entry } = document;
     const section = Object.entries(sections).find(([one]) => one === kind)?.[1];
     if (section === undefined)
-        return refuse("kind", kind === undefined ? "is missing" : "is not a kind of this folder", {
+        return refuse("kind", kind === undefined ? "is missing" : "is not a kind that this folder may contain", {
             value: kind,
             allowed: kinds.join(", "),
             fix: (typeof kind === "string" ? suggestName(kind, kinds) : undefined) ?? `write \`kind: ${kinds[0]}\``,
         });
     if (typeof name !== "string")
-        return refuse("name", "must be a text", { value: name, fix: "quote it, or remove it to use the file's name" });
+        return refuse("name", "must be a string", {
+            value: name,
+            fix: "quote it, or remove it to use the file's name",
+        });
     return { section, name, entry, findPlace: (keys) => ({ file, position: reader.positions.find(document, keys) }) };
 }
 

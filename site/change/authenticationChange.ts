@@ -28,7 +28,7 @@ export function checkAuthenticationStep(old: MasterService, before: Files, after
         makeIssue(
             "AUTHENTICATION_STEP",
             "authentication.agents",
-            "cannot change from false to true at once: the masters would refuse all agents before these get their credentials",
+            "cannot change from false to true at once: the masters would refuse all agents before the agents get their credentials",
             {
                 value: true,
                 allowed: "false or offered",

@@ -25,7 +25,7 @@ export function checkRenames(plan: SitePlan, resources: readonly RecordedResourc
             makeIssue(
                 "HOST_RENAMED",
                 formatPath(["hosts", host]),
-                `${connection.address} runs its services as ${former}, and a host cannot be renamed in one run`,
+                `${connection.address} is deployed as the host ${former}, and a host cannot be renamed in one run`,
                 {
                     value: host,
                     allowed: former,

@@ -65,7 +65,7 @@ export function checkMasterChange(old: MasterService, next: MasterService): Issu
                 {
                     value,
                     allowed:
-                        "either other masters with the same quorum, or the same masters with a quorum of one more or less",
+                        "either change the masters and keep the quorum, or keep the masters and change the quorum by one",
                     fix: describeSteps(old, next),
                 },
             ),

@@ -107,7 +107,7 @@ function checkPartialMove(before: Server, after: Server): Issue[] {
             fix:
                 before.service.members.length > 1
                     ? "move dataDir and dataLogDir to unused directories in the same run: each member then copies the data from the others"
-                    : "stop the server, and move version-2/log.* into version-2 of dataLogDir, and the other files into that of dataDir",
+                    : "stop the server, and move version-2/log.* into version-2 of dataLogDir, and the other files into version-2 of dataDir",
         }),
     ];
 }
@@ -127,7 +127,7 @@ function checkDataMove(before: Server, after: Server): Issue[] {
         makeIssue(
             "DATA_LEFT_BEHIND",
             path,
-            `${after.host} would start without its data, and too few others have a copy`,
+            `${after.host} would start without its data, and too few other members have a copy`,
             {
                 value: move.to,
                 allowed: move.from,
@@ -175,7 +175,7 @@ export function checkMountMove(before: MountedServer, after: MountedServer): Iss
         makeIssue(
             "DATA_LEFT_BEHIND",
             `hosts.${after.host}.dataVolume`,
-            `${directory} would be on another disk, while its server runs and without its data`,
+            `${directory} would move to another disk while its server is running, and the data would be left behind`,
             {
                 value: after.mount ?? "none",
                 allowed: before.mount ?? "a mount point that is not in use",

@@ -87,7 +87,7 @@ export function describeSecretRenewal(resourceName: string): string {
         case zookeeperSecret:
             return "the masters restart, the leader last; until then, the old secret also gives access to their data in ZooKeeper; no client is refused";
         case principalSecret(agentPrincipal):
-            return "when the leading master changes, agents are refused until they have restarted, all agents of a pool at once; tasks keep running; this must finish within masters.agentReregisterTimeoutSec, so run up again if it is interrupted";
+            return "when the leading master changes, agents are refused until they have restarted; all agents of a pool restart at once; tasks keep running; this must finish within masters.agentReregisterTimeoutSec, so run up again if it is interrupted";
         case principalSecret(operatorPrincipal):
             return "masters and agents restart; other users of the secret find the new one in the stack's outputs";
         case executorKeySecret:
@@ -103,5 +103,5 @@ export function describeSecretRenewal(resourceName: string): string {
         return "when the leading master changes, the framework is refused until it uses the new secret; its tasks keep running";
     if (name.endsWith("-zookeeper"))
         return "the servers restart, the leader last; until then, the old secret also gives access to their data in ZooKeeper";
-    return "everything that uses it gets the new one in this run";
+    return "everything that uses the secret gets the new value in this run";
 }

@@ -94,7 +94,7 @@ export function checkZooKeeperChange(old: readonly ZooKeeperMember[], next: read
                 allowed: "one member more, or one less",
                 fix:
                     removed > 0 && newcomers.length > 0
-                        ? `replace one member at a time, and keep their number the same in that run`
+                        ? `replace one member at a time, and keep the number of members the same in that run`
                         : `change the members one by one, and ${oneByOne}`,
             }),
         );

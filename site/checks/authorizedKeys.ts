@@ -20,7 +20,7 @@ function checkRevokedKeys({ site }: CheckInput, report: Report): void {
     checkForms("revokedKeys", revokedKeys, report);
     if (authorizedKeys === undefined)
         report.addError("PUBLIC_KEY", "ssh.revokedKeys", "has no effect, because the site does not manage keys", {
-            fix: "list the keys that stay in ssh.authorizedKeys",
+            fix: "set ssh.authorizedKeys to the keys that should keep access",
         });
     const admitted = Object.entries(stripComments(authorizedKeys ?? {}));
     for (const [name, key] of Object.entries(stripComments(revokedKeys))) {
@@ -52,9 +52,9 @@ export function checkAuthorizedKeys(input: CheckInput, report: Report): void {
             report.addError(
                 "KEY_TWICE",
                 formatPath(["openstack", "keyPairs", name]),
-                "has keys, but ssh.authorizedKeys says who may log in",
+                "has keys of its own, but login keys are managed in ssh.authorizedKeys",
                 {
-                    fix: "move its keys to ssh.authorizedKeys, and remove the key pair; no machine is replaced for that",
+                    fix: "move its keys to ssh.authorizedKeys, and remove the key pair; this does not replace any machine",
                 },
             );
 }

@@ -105,7 +105,7 @@ export function checkServerCertificate(
     if (authorities.length > 0 && !isSignedBy(certificate, intermediates, authorities))
         report.addError("TLS_CHAIN", `${path}.ca`, "none of these authorities has signed the certificate", {
             value: authorities.map(({ subject }) => subject.replaceAll("\n", ", ")).join("; "),
-            allowed: `the one that has: ${certificate.issuer.replaceAll("\n", ", ")}`,
+            allowed: `the certificate's issuer: ${certificate.issuer.replaceAll("\n", ", ")}`,
             fix: "put the authority's certificate here, and any intermediate ones after the server's certificate",
         });
 }

@@ -33,10 +33,15 @@ function checkAdmins({ site, hosts, uses }: CheckInput, report: Report): void {
     const allowed = "the networks of the administrators and of the machine that runs Pulumi";
     const fix = "e.g. admins: [10.0.0.0/8]";
     if (openstack?.security.manage === true) {
-        report.addError("ADMINS_MISSING", "firewall.admins", "nobody could use SSH, not even this program", {
-            allowed,
-            fix: `${fix}; or use your own security groups, with openstack.security.manage: false`,
-        });
+        report.addError(
+            "ADMINS_MISSING",
+            "firewall.admins",
+            "SSH would be blocked for everyone, including pulumi-mesos",
+            {
+                allowed,
+                fix: `${fix}; or use your own security groups, with openstack.security.manage: false`,
+            },
+        );
         return;
     }
     const isClosed = metronome?.access.restricted === true && (metronome.access.networks ?? []).length === 0;
@@ -65,7 +70,7 @@ function checkClients({ site: { firewall, metronome }, uses }: CheckInput, repor
             "besides the web pages, these networks reach ZooKeeper, the masters and the ports of all tasks",
             {
                 value: clients,
-                fix: "move networks that only open web pages to firewall.webClients; if there are none, write `webClients: []`",
+                fix: "move networks that need only the web pages to firewall.webClients; if there are none, write `webClients: []`",
             },
         );
 }
@@ -95,7 +100,7 @@ function checkWebClients(input: CheckInput, report: Report): void {
 }
 
 function reportUnused({ site: { firewall } }: CheckInput, report: Report): void {
-    const message = "has no effect, because no host has the site's security groups or its filter";
+    const message = "has no effect, because no host has the site's security groups or its packet filter";
     for (const field of ["webClients", "hostNetworks", "publicApps"] as const)
         if (firewall[field] !== undefined)
             report.addWarning("GROUPS_UNMANAGED", `firewall.${field}`, message, { fix: "remove it" });

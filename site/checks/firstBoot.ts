@@ -49,7 +49,7 @@ function findFault(text: string, login: string): Fault | undefined {
         return { message: `is larger than ${MAX_KIB} KiB`, fix: "move a part of it to a `setup` step" };
     if (/\$\{(secret|config):/.test(text))
         return {
-            message: "cannot use the stack's values: every process on the machine can read it",
+            message: "cannot use the stack's values: every process on the machine can read the user data",
             fix: "use a `setup` step for that",
         };
     if (!text.startsWith("#cloud-config")) return undefined;
@@ -83,7 +83,7 @@ export function checkFirstBoot(
         report.addError(
             "METADATA_NAME",
             formatPath(["hosts", key, "metadata", name]),
-            "is reserved for the site's own marks",
+            "is reserved for metadata that pulumi-mesos sets",
             {
                 fix: "use a name that does not begin with pulumi-mesos-",
             },

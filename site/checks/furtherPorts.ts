@@ -57,7 +57,7 @@ function checkListeners(input: CheckInput, { name, hosts: all }: FurtherPorts, r
         report.addWarning(
             "GROUPS_UNMANAGED",
             pathOf(name),
-            "has no effect, because its hosts have neither the site's security groups nor its filter",
+            "has no effect, because its hosts have neither the site's security groups nor its packet filter",
             {
                 fix: "remove it",
             },
@@ -68,7 +68,7 @@ function checkSources({ site }: CheckInput, { name, from }: FurtherPorts, report
     for (const [index, value] of from.entries()) {
         const path = pathOf(name, "from", index);
         if (!SOURCE_NAMES.includes(value) && parseCidr(value) === undefined)
-            report.addError("PORT_SOURCE", path, "is neither an audience nor a network", {
+            report.addError("PORT_SOURCE", path, "is neither the name of a source nor a network", {
                 value,
                 allowed: `${SOURCE_NAMES.join(", ")}, or a network without bits beyond its prefix`,
                 fix:
@@ -78,7 +78,10 @@ function checkSources({ site }: CheckInput, { name, from }: FurtherPorts, report
         else if (value === "0.0.0.0/0")
             report.addWarning("OPEN_TO_ALL", path, "allows access from everywhere", { value });
         else if (listSources(site, value).length === 0)
-            report.addWarning("PORT_SOURCE", path, "admits nobody", { value, fix: `set firewall.${value}` });
+            report.addWarning("PORT_SOURCE", path, "allows no access, because this source has no networks", {
+                value,
+                fix: `set firewall.${value}`,
+            });
     }
 }
 

@@ -7,10 +7,10 @@ import { findSecretTraits } from "../workloads/traits";
 
 /** From Mesos' zookeeper/url.hpp, and Marathon's ZookeeperConf.scala and HttpModule.scala. None of them has an escape. */
 const separators: Readonly<Record<string, readonly [character: string, reason: string]>> = {
-    [zookeeperSecret]: ["/", "Mesos takes for the start of the path in a zk:// address"],
-    "marathon-zookeeper": ["@", "Marathon takes for the end of the login in a zk:// address"],
-    "metronome-zookeeper": ["@", "Metronome takes for the end of the login in a zk:// address"],
-    "marathon-http": [":", "Marathon takes for the end of the user's name"],
+    [zookeeperSecret]: ["/", "Mesos reads as the start of the path in a zk:// address"],
+    "marathon-zookeeper": ["@", "Marathon reads as the end of the login in a zk:// address"],
+    "metronome-zookeeper": ["@", "Metronome reads as the end of the login in a zk:// address"],
+    "marathon-http": [":", "Marathon reads as the end of the user's name"],
 };
 
 /** Secrets that hosts keep in files with one entry in each line. */
@@ -39,7 +39,7 @@ export function checkGivenSecrets(
         const fault = value === undefined ? undefined : findFault(secret, value);
         const fix =
             format === undefined
-                ? `set a password without it: ${formatCommand("config set")} --secret ${name}; or have one generated: ${formatCommand("config rm")} ${name}`
+                ? `set a valid password: ${formatCommand("config set")} --secret ${name}; or have one generated: ${formatCommand("config rm")} ${name}`
                 : `set it again: ${formatCommand("config set")} --secret ${name}`;
         return fault === undefined
             ? []

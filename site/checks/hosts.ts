@@ -28,8 +28,8 @@ function findAddressFault(address: string): string | undefined {
 function suggestAddress(address: string): string | undefined {
     const extra = /^\w+:\/\/|\/[\d.]*$|\.$/.exec(address)?.[0];
     if (extra !== undefined) return `write it without ${extra === "." ? "the last dot" : extra}`;
-    if (/^[^:]+:\d+$/.test(address)) return "write it without the port; that of SSH is `ssh.port`";
-    if (address.includes("@")) return "write it without the user, which is `ssh.user`";
+    if (/^[^:]+:\d+$/.test(address)) return "write it without the port; set the SSH port in `ssh.port`";
+    if (address.includes("@")) return "write it without the user; set the SSH user in `ssh.user`";
     if (/\s/.test(address)) return "write one address, without spaces";
     if (/^[\d.]+$/.test(address) && /\b0\d/.test(address)) return "write its numbers without leading zeros";
     if (/[A-Z]/.test(address) && isHostname(address.toLowerCase())) return "write it in lower case";

@@ -78,7 +78,7 @@ function checkIsolatorFlags(path: string, { isolation, flags }: PoolConfig, repo
             report.addError(
                 "ISOLATOR_FLAG",
                 `${path}.isolation[${index}]`,
-                `the agents do not start with it unless ${flag} is set`,
+                `the agents do not start with this isolator unless ${flag} is set`,
                 {
                     value: name,
                     fix: `set ${path}.flags.${flag}, or remove the isolator`,
@@ -88,7 +88,7 @@ function checkIsolatorFlags(path: string, { isolation, flags }: PoolConfig, repo
             report.addWarning(
                 "ISOLATOR_OPTIONAL",
                 `${path}.isolation[${index}]`,
-                `the agents start with it only if Mesos was built with ${option}`,
+                `the agents start with this isolator only if Mesos was built with ${option}`,
                 { value: name },
             );
     });
@@ -105,7 +105,7 @@ function checkIsolatorFlags(path: string, { isolation, flags }: PoolConfig, repo
         report.addError(
             "ISOLATOR_FLAG",
             `${path}.flags.${given}`,
-            `the agents do not start with it unless ${missing} is set`,
+            `the agents do not start with this flag unless ${missing} is set`,
             {
                 value: flags[given],
                 fix: `set ${path}.flags.${missing}`,
@@ -122,7 +122,7 @@ function checkGpus(path: string, pool: PoolConfig, hasMesos: boolean, report: Re
             report.addError(
                 "GPU_DEVICES",
                 flagPath,
-                "the agents do not start with it, but without the isolator gpu/nvidia",
+                "the agents do not start with this flag unless the isolator gpu/nvidia is enabled",
                 {
                     value: devices,
                     fix: `add gpu/nvidia to ${path}.isolation, or remove the flag`,
@@ -140,7 +140,7 @@ function checkGpus(path: string, pool: PoolConfig, hasMesos: boolean, report: Re
     report.addError(
         "GPU_DEVICES",
         flagPath,
-        `the agents do not start unless it lists as many devices as they have GPUs, ${gpus}`,
+        `the agents do not start unless this flag lists as many devices as they have GPUs (${gpus})`,
         {
             value: devices,
             fix: counts.size === 1 ? fix : "give hosts with another number of GPUs a pool of their own",
@@ -166,10 +166,15 @@ function checkClusterd(
         );
     // `systemd::initialize` in src/linux/systemd.cpp looks for a hierarchy of cgroup v1.
     if (systemdSupport === true)
-        report.addWarning("SYSTEMD_CGROUP", `${path}.systemdSupport`, "clusterd does not start with it on cgroup v2", {
-            value: true,
-            fix: "false",
-        });
+        report.addWarning(
+            "SYSTEMD_CGROUP",
+            `${path}.systemdSupport`,
+            "clusterd does not start with this setting on cgroup v2",
+            {
+                value: true,
+                fix: "false",
+            },
+        );
 }
 
 export function checkIsolation(path: string, pool: PoolConfig, { flavour }: Distribution, report: Report): void {
@@ -192,7 +197,7 @@ export function checkIsolation(path: string, pool: PoolConfig, { flavour }: Dist
         report.addWarning(
             "ISOLATOR_KERNEL",
             `${path}.isolation[${isolation.indexOf("linux/capabilities")}]`,
-            "agents of Apache Mesos up to 1.11 do not start with it on Linux 5.8 or newer",
+            "agents of Apache Mesos up to 1.11 do not start with this isolator on Linux 5.8 or newer",
             {
                 value: "linux/capabilities",
                 fix: "remove it, or use clusterd",

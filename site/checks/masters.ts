@@ -52,7 +52,7 @@ function checkRemovalLimit({ site, hosts, uses }: CheckInput, report: Report): v
         report.addWarning(
             "REMOVAL_LIMIT",
             "masters.recoveryAgentRemovalLimitPercent",
-            `${loss} is ${needed} % of the agents: if it is down for long after a change of the leader, each new leader stops, and its tasks are never replaced`,
+            `${loss} is ${needed} % of the agents: if it stays down for long after a leader change, each new leading master exits, and the lost tasks are never replaced`,
             { value: percent, allowed: `${needed}..100, or 0 to stop in this case on purpose`, fix: "write 100" },
         );
 }
@@ -64,7 +64,7 @@ function checkTimeouts(masters: SiteConfig["masters"], report: Report): void {
         report.addError(
             "MASTERS_PATIENCE",
             "masters.agentPingTimeoutSec",
-            "agents would be given up before a ZooKeeper session ends",
+            "the masters would mark agents unreachable before a ZooKeeper session expires",
             {
                 value: patienceSec,
                 allowed: `agentPingTimeoutSec × maxAgentPingTimeouts above zkSessionTimeoutSec (${zkSessionTimeoutSec})`,
@@ -95,7 +95,7 @@ function checkLogins(site: SiteConfig, report: Report): void {
             report.addError(
                 "MASTERS_LOGIN",
                 formatPath(["readers", name, "sandboxes"]),
-                "sandboxes are on the agents",
+                "reading sandboxes requires access to the agents",
                 {
                     fix: "remove `agents: false`",
                 },

@@ -52,7 +52,7 @@ function checkPool(name: string, pool: PoolConfig, report: Report): void {
             report.addError(
                 "MESOS_LIMIT",
                 `${owner}.resources.cpus`,
-                "Mesos counts in thousandths, and does not start with less",
+                "Mesos counts CPUs in thousandths, and does not start with less than one thousandth",
                 {
                     value: cpus,
                     allowed: "0.001 or more",

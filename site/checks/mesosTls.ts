@@ -51,11 +51,16 @@ export function checkMesosTls({ site }: CheckInput, report: Report): void {
         const version = "version" in distribution ? declaredVersion(distribution) : undefined;
         // Unknown versions, e.g. of a site's own builds, are assumed to be new.
         if (version !== undefined && isOlderVersion(version, firstVersion))
-            report.addError("TLS_VERSION", `${path}.version`, "its executors cannot connect to agents with TLS", {
-                value: version,
-                allowed: `${firstVersion} or newer`,
-                fix: "upgrade Mesos, or accept plain text with `masters.tls: false`",
-            });
+            report.addError(
+                "TLS_VERSION",
+                `${path}.version`,
+                "executors of this Mesos version cannot connect to agents with TLS",
+                {
+                    value: version,
+                    allowed: `${firstVersion} or newer`,
+                    fix: "upgrade Mesos, or accept plain text with `masters.tls: false`",
+                },
+            );
     }
     for (const [name, pool] of Object.entries(pools)) checkPoolTls(name, pool, tls.mode, report);
 }

@@ -36,14 +36,14 @@ function checkLogin({ site }: CheckInput, report: Report): void {
     if (login === undefined) {
         for (const { owners, ownersPath } of listPlacedPages(site))
             if (owners !== undefined && ownersPath !== undefined)
-                report.addWarning("PAGES_LOGIN", ownersPath, "has no effect, because nobody can log in", {
+                report.addWarning("PAGES_LOGIN", ownersPath, "has no effect, because no login is configured", {
                     value: owners,
                     fix: "declare `pages.login` (docs/logins.md), or remove it",
                 });
         return;
     }
     if (domain === undefined)
-        report.addError("PAGES_LOGIN", "pages.login", "people log in at the pages' domain, and there is none", {
+        report.addError("PAGES_LOGIN", "pages.login", "logins need a domain for the pages, but none is set", {
             fix: "add `pages.domain`, such as site.example.org",
         });
     if (login.tarball === undefined && login.program === undefined)

@@ -24,7 +24,7 @@ const isExpanded = (path: readonly Key[]): boolean =>
 const exampleDomain: PlaceholderKind = {
     pattern:
         /(?<![\w-])([\w-]+\.){0,8}(example\.(com|net|org)|(your|my)-?(domain|company)\.(com|net|org))(?!\.?[\w-])|(?<=:\/\/)([\w-]+\.){1,8}(example|invalid)(?!\.?[\w-])/i,
-    message: "is a placeholder: the domain is one for examples",
+    message: "is a placeholder: the domain is an example domain",
     fix: "write the real name",
 };
 
@@ -77,7 +77,7 @@ const inStackFiles: readonly PlaceholderKind[] = [
         // dnf fills in its own variables.
         pattern:
             /\{\{ *[\w.|]+ *\}\}|\$\{(?!releasever|basearch|arch|secret:)[\w:-]+\}|^\$[A-Z_]+$|<[A-Za-z][\w -]*>|\bYOUR[_-][A-Z_-]+/,
-        message: "is a placeholder, which nothing fills in here",
+        message: "is a placeholder: variables are not expanded here",
         fix: "write the value itself",
         appliesTo: (path) => path.length > 1 && !isExpanded(path),
     },

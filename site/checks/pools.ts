@@ -224,7 +224,7 @@ function checkRegistries({ authentication }: SiteConfig, name: string, pool: Poo
         report.addWarning(
             "REGISTRY_LOGGED",
             `${path}.flags.docker_config`,
-            "the agents write its logins to their logs",
+            "the agents write the registry logins in this flag to their logs",
             {
                 fix: `declare them in ${path}.registries, which keeps them secret`,
             },

@@ -41,17 +41,17 @@ function suggestNumber(name: string, value: string, type: SettingType): string |
 function reportUnknown(server: Server, path: string, value: string, known: readonly string[], report: Report): void {
     const isCertain =
         findMisspelt(value, known) !== undefined || (server.image !== undefined && server.program === undefined);
-    const message = "Marathon 1.11 does not know this, and would not start";
+    const message = "Marathon 1.11 does not support this, and would not start";
     const suggestion = suggestName(value, known);
     if (isCertain)
         report.addError("FLAG_UNKNOWN", path, message, {
             value,
-            fix: suggestion ?? "remove it, or set `program` if the image has a build that knows it",
+            fix: suggestion ?? "remove it, or set `program` if the image has a build that supports it",
         });
     else
         report.addWarning("FLAG_UNKNOWN", path, message, {
             value,
-            fix: suggestion ?? "keep it only for a build that knows it",
+            fix: suggestion ?? "keep it only for a build that supports it",
         });
 }
 

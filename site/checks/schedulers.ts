@@ -124,7 +124,7 @@ function checkZooKeeperPaths(site: SiteConfig, report: Report): void {
             report.addWarning(
                 "ZK_PARENT",
                 `${section}.zkPath`,
-                `only the service that creates /${parent} in ZooKeeper can write there: this one or ${owner.section}`,
+                `only the service that creates /${parent} in ZooKeeper can write there, but both this service and ${owner.section} use it`,
                 {
                     value: zkPath,
                     fix: `use a path outside /${parent}, or create /${parent} yourself first, writable for both`,
@@ -156,10 +156,15 @@ function checkLaunchTimeouts({ pools, marathon, metronome }: SiteConfig, report:
     for (const [pool, { executorRegistrationTimeoutSec: timeoutSec }] of Object.entries(pools)) {
         const path = formatPath(["pools", pool, "executorRegistrationTimeoutSec"]);
         const warn = (title: string, limitSec: number, fix: string): void =>
-            report.addWarning("LAUNCH_TIMEOUT", path, `${title} already gives up a task after ${limitSec} s`, {
-                value: timeoutSec,
-                fix,
-            });
+            report.addWarning(
+                "LAUNCH_TIMEOUT",
+                path,
+                `${title} kills a task that has not started after ${limitSec} s, before this timeout ends`,
+                {
+                    value: timeoutSec,
+                    fix,
+                },
+            );
         if (marathon?.members !== undefined && timeoutSec * 1000 > launchMs)
             warn("Marathon", launchMs / 1000, `marathon.settings.task_launch_timeout: ${timeoutSec * 1000}`);
         if (metronome?.members !== undefined && timeoutSec * 1000 > jobLaunchMs)

@@ -32,10 +32,15 @@ function findField(name: string, fields: readonly string[]): string | undefined 
 export function checkValue(path: string, value: string, fillsSecrets: boolean, report: Report): void {
     for (const { kind, name, text, unknownFormat } of findReferences(value, false))
         if (kind !== "secret" || !fillsSecrets)
-            report.addWarning("FLAG_REFERENCE", path, "is passed on as it is written, without the stack's value", {
-                value: text,
-                allowed: fillsSecrets ? "${secret:NAME}, or the value itself" : "the value itself",
-            });
+            report.addWarning(
+                "FLAG_REFERENCE",
+                path,
+                "is passed on literally: the reference is not replaced by the stack's value",
+                {
+                    value: text,
+                    allowed: fillsSecrets ? "${secret:NAME}, or the value itself" : "the value itself",
+                },
+            );
         else if (unknownFormat !== undefined || !/^[A-Za-z0-9]/.test(name))
             report.addError("FLAG_REFERENCE", path, "is not a valid reference to a secret", {
                 value: text,

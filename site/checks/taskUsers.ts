@@ -16,7 +16,9 @@ export function listMissingLogins({ authentication, marathon }: SiteConfig): [pa
 /** The details of a warning about tasks that run as `nobody`. */
 export function describeNobody({ taskUsers }: SiteConfig): IssueDetails {
     const change =
-        taskUsers === "separate" ? "remove nobody" : "remove `taskUsers: shared`, and nobody where it is named";
+        taskUsers === "separate"
+            ? "remove the user `nobody`"
+            : "remove `taskUsers: shared`, and the user `nobody` wherever it is set";
     return { value: "nobody", fix: `${change}; for a running site, see docs/security.md#users-of-tasks` };
 }
 

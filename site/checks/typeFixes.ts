@@ -23,7 +23,7 @@ function suggestNumber(field: string, text: string): string {
 /** @param types of JSON Schema that the field allows */
 export function suggestType(field: string, value: unknown, types: readonly string[]): string | undefined {
     if (isObject(value) && "secure" in value)
-        return "write it in plain text: only the engine can decrypt a value within the site";
+        return "write it in plain text: only the Pulumi engine can decrypt a `secure` value inside the site's declaration";
     if (typeof value !== "string") {
         const otherTypes = typeof value === "object" ? ["array", "object"] : ["boolean"];
         const isText = types.includes("string") && !types.some((type) => otherTypes.includes(type));

@@ -66,7 +66,7 @@ function checkSnapshots({ snapshots, adminPort, version }: ZooKeeperConfig, repo
         report.addWarning(
             "ZK_SNAPSHOT_VERSION",
             "zookeeper.snapshots",
-            "the version is not fixed: with an older one, anybody can read or replace ZooKeeper's data (CVE-2025-58457)",
+            "the version is not pinned: with an older version, anybody can read or replace ZooKeeper's data (CVE-2025-58457)",
             { allowed, fix: "set zookeeper.version" },
         );
     else if (isOlderVersion(version, "3.9.4"))
@@ -99,10 +99,15 @@ function checkSessionTimeout({ zookeeper, masters }: SiteConfig, report: Report)
     const minimumSec = (2 * zookeeper.tickTimeMs) / 1000;
     const maximumSec = (20 * zookeeper.tickTimeMs) / 1000;
     if (zkSessionTimeoutSec < minimumSec || zkSessionTimeoutSec > maximumSec)
-        report.addError("ZK_SESSION", "masters.zkSessionTimeoutSec", "ZooKeeper would use another timeout", {
-            value: zkSessionTimeoutSec,
-            allowed: `${minimumSec}..${maximumSec} seconds: 2 to 20 ticks of zookeeper.tickTimeMs`,
-        });
+        report.addError(
+            "ZK_SESSION",
+            "masters.zkSessionTimeoutSec",
+            "is outside the range that ZooKeeper accepts, so ZooKeeper would use a different timeout",
+            {
+                value: zkSessionTimeoutSec,
+                allowed: `${minimumSec}..${maximumSec} seconds: 2 to 20 ticks of zookeeper.tickTimeMs`,
+            },
+        );
 }
 
 function checkLogDirectory({ site: { zookeeper }, hosts }: CheckInput, report: Report): void {
@@ -119,9 +124,12 @@ function checkLogDirectory({ site: { zookeeper }, hosts }: CheckInput, report: R
         return mount !== undefined && isBelow(snapshots, mount) !== isBelow(logs, mount);
     });
     if (/^\/(etc|home|mnt|opt|srv|usr|var|var\/lib|var\/log)?$/.test(logs) && logs !== snapshots)
-        refuse("only ZooKeeper's user could still read this directory", "a directory of its own");
+        refuse("this system directory would become readable only by ZooKeeper's user", "a directory of its own");
     else if (isBelow(logs, `${snapshots}/version-2`) || isBelow(snapshots, `${logs}/version-2`))
-        refuse("one directory is in the other's version-2, which a restore replaces", "a directory of its own");
+        refuse(
+            "one of dataDir and dataLogDir is inside the other's version-2 folder, which a restore replaces",
+            "a directory of its own",
+        );
     else if (split !== undefined)
         refuse(
             `a new machine for ${split} would keep either the snapshots or the logs, but needs both`,

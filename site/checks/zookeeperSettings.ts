@@ -18,7 +18,7 @@ const OWNED: readonly (readonly [RegExp, string])[] = [
     [/^(sslQuorum|sslQuorumReloadCertFiles|portUnification|ssl\.quorum\..*)$/, "set `tls`"],
     [
         /^((server|group|weight)\..*|peerType|dynamicConfigFile|reconfigEnabled)$/,
-        "remove it: `members` decides who votes",
+        "remove it: the voting members are set in `members`",
     ],
     [/^clientPortAddress$/, "remove it: clients and health checks use several addresses of a member"],
     [/^skipACL$/, "remove it: every client could then change the state of masters and schedulers"],

@@ -26,7 +26,7 @@ export function checkEmptyFiles(
     const message = `holds no definition${removed === "" ? "" : `, and ${removed} would be removed`}`;
     const isRefused = removed !== "";
     const fix = isRefused
-        ? "restore its content; if the removal is meant, delete the file"
+        ? "restore its content; if the removal is intended, delete the file"
         : "delete the file: while it is empty, removing any app or job is refused";
     for (const file of files)
         (isRefused ? report.issues : report.warnings).push({

@@ -139,5 +139,5 @@ export function describeMisfit({ apps }: Misfit): string {
         .slice(0, MAX_NAMED_APPS)
         .map(({ id, count }, index) => `${count}${index === 0 ? ` instance${count === 1 ? "" : "s"}` : ""} of ${id}`);
     const more = apps.length > MAX_NAMED_APPS ? `, and instances of ${apps.length - MAX_NAMED_APPS} more apps` : "";
-    return `the agents that they may use have no room for ${named.join(", ")}${more}`;
+    return `the eligible agents have no room for ${named.join(", ")}${more}`;
 }

@@ -36,7 +36,7 @@ function listInventoryFiles(path: string, sources: HostSources, depth = 0): stri
     const kind = sources.kindOf(path);
     if (kind === "file") return [path];
     if (kind === undefined || depth === MAX_DEPTH) {
-        sources.refuse({ file: path }, "this leads to no file", { fix: "repair the link, or remove it" });
+        sources.refuse({ file: path }, "this path does not lead to a file", { fix: "repair the link, or remove it" });
         return [];
     }
     const names = sources.listFolder(path).filter((name) => !IGNORED.test(name));
@@ -151,7 +151,7 @@ function checkAddresses(hosts: ReadonlyMap<string, readonly Variables[]>, name: 
     warn(
         true,
         `ansible_host is not used: SSH connects to the address in ${name}`,
-        `add sshAddress: ansible_host to this inventory's variables in hostFiles; or sshAddress: ${name}, to keep it so`,
+        `add sshAddress: ansible_host to this inventory's variables in hostFiles; or sshAddress: ${name}, to keep using that address`,
     );
     warn(
         false,

@@ -123,7 +123,7 @@ export class HostSources {
         }
         const { reader, values } = known;
         for (const line of reader instanceof AnsibleYamlReader ? reader.repeatedLines : [])
-            this.warn({ file, position: { line } }, "this key is repeated, and its last value counts", {
+            this.warn({ file, position: { line } }, "this key is repeated, and only its last value is used", {
                 fix: "keep only one of them",
             });
         for (const fault of reader.faults) this.addFault(file, fault);

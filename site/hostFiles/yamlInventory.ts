@@ -23,7 +23,7 @@ export function readYamlInventory(inventory: Inventory, yaml: YamlFile): void {
     const readGroup = (group: Member, parts: JsonObject): void => {
         for (const [key, value] of Object.entries(parts)) {
             if (!["hosts", "vars", "children"].includes(key)) {
-                sources.refuse(originOf(parts, key), "a group has no such part", {
+                sources.refuse(originOf(parts, key), "this key is not allowed in a group", {
                     value: key,
                     allowed: "hosts, vars, children",
                 });

@@ -259,7 +259,7 @@ function checkRanges(range: string, entry: HostConfigEntry, path: string): Issue
             );
         else if (names.span !== addresses.span)
             issues.push(
-                makeIssue("RANGE_LENGTH", `${path}.${field}`, "hosts and addresses do not pair up", {
+                makeIssue("RANGE_LENGTH", `${path}.${field}`, "the ranges of hosts and addresses differ in length", {
                     value: address,
                     allowed: `a range over ${names.span} number${names.span === 1 ? "" : "s"}, as in "${range}"; this one spans ${addresses.span}`,
                 }),

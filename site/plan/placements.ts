@@ -130,7 +130,7 @@ function placePool({ masters, authentication }: SiteConfig, name: string, pool: 
                 isOffered: true,
                 audience: "hostsAndClients",
                 title: "tasks",
-                protection: "up to each task",
+                protection: "depends on the task",
             })),
         ],
     );

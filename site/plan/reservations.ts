@@ -283,7 +283,7 @@ class ReservationPlanner {
         this.addIssueOnce(
             "RESERVATION_FIT",
             `${last.path}.resources.${fieldNames[resource] ?? resource}`,
-            `${hostname} does not have enough${total}`,
+            `${hostname} does not have enough of this resource${total}`,
             { value: amountIn(last), allowed: `${available} on each agent` },
         );
     }

@@ -56,7 +56,9 @@ function advise({ kind, data }: SoleHost): string {
     if (kind === "quorum") return "give it three members";
     if (kind === "list") return "give it a second host";
     if (data === undefined) return "it has only one host";
-    return data.backup === undefined ? "no backup has its data" : "it can move, from its last snapshot";
+    return data.backup === undefined
+        ? "its data is not backed up"
+        : "it can be restored on another host from its last snapshot";
 }
 
 export const describeSoleHost = (sole: SoleHost): string => `${sole.host}: ${sole.section}; ${advise(sole)}`;

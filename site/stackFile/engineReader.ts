@@ -50,7 +50,8 @@ export class EngineReader extends YamlReader {
         // The engine refuses control characters, and takes U+0085, U+2028 and U+2029 for line breaks.
         const offset = text.search(/(?![\t\n])[\p{Cc}\u2028\u2029\uFFFE\uFFFF]/u);
         const code = text.charCodeAt(offset).toString(16).toUpperCase().padStart(4, "0");
-        const fix = code === "001B" ? "remove the terminal's color codes, which begin with it" : "remove it";
+        const fix =
+            code === "001B" ? "remove the terminal's color codes, which begin with this character" : "remove it";
         this.refuseAt(offset, `the line contains the invisible character U+${code}`, fix);
         this.refuseAt(
             text.search(/^%YAML (?!1\.1)/m),

@@ -104,7 +104,7 @@ function compareAgent(server: RunningServer, service: AgentService, files: Files
     conflicts.push(...compareSettings(recoverySettings(flags), recoverySettings(planned)));
     for (const name of (flags["containerizers"] ?? "mesos").split(","))
         if (planned["containerizers"]?.includes(name) !== true)
-            conflicts.push(`its tasks may run in the containerizer ${name}`);
+            conflicts.push(`its tasks may be running in the containerizer ${name}, which the pool does not enable`);
     // Tokens that they have are signed with another key.
     if (isOn(planned["authenticate_http_executors"]))
         conflicts.push(
@@ -120,7 +120,7 @@ export function findConflicts(server: RunningServer, service: TakeoverService, f
         { port: plannedPort(service), "data directory": plannedDir(service, files) },
     );
     if (server.supervisor !== undefined)
-        conflicts.push(`${server.supervisor} would start it again: stop it there first`);
+        conflicts.push(`${server.supervisor} would restart the server: stop the server in that supervisor first`);
     if (server.hasTls) conflicts.push("it uses TLS with certificates of another authority: turn TLS off first");
     else if (service.tlsMode !== undefined)
         conflicts.push("it does not use TLS: write `tls: false`, and turn TLS on after the takeover");

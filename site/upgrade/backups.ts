@@ -49,7 +49,7 @@ export const findBackupDefaults: Finder = (upgrade) => {
     const describeHarm = (hosts: string | undefined): Pick<ChangedDefault, "harm"> => {
         if (kind === "ssh" || timer.access === "shared" || !hosts) return {};
         return {
-            harm: `need ${kind === "s3" ? "a separate key of the bucket" : "an SSH store in place of the folder"} for ${hosts}`,
+            harm: `need ${kind === "s3" ? "a separate access key for the bucket" : "an SSH store in place of the folder"} for ${hosts}`,
         };
     };
     const harm = describeHarm(ofImplied || (hasAppsWithData ? "the agents with apps' data" : ""));

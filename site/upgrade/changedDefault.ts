@@ -79,6 +79,6 @@ export function describeChange(change: ChangedDefault): Issue {
 
 /** The warning of a run that must not be refused. */
 export function describeKept(change: ChangedDefault): Issue {
-    const message = `${describeDeployed(change)}; this run keeps that, but the next up needs a choice`;
+    const message = `${describeDeployed(change)}; this run keeps the deployed value, but you must set the field before the next up`;
     return makeIssue("DEFAULT_UNDECIDED", formatPath(change.path), message, { fix: listChoices(change) });
 }

@@ -50,7 +50,7 @@ function findOfDistribution(upgrade: Upgrade): ChangedDefault[] {
             path: ["distribution", "binDir"],
             keep: sbin,
             safe: bin,
-            harm: `start another Mesos if ${bin} has one`,
+            harm: `start a different Mesos if one is installed in ${bin}`,
         });
     return changes;
 }

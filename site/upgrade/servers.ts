@@ -26,7 +26,7 @@ function findOfMasters(upgrade: Upgrade): ChangedDefault[] {
             path: ["masters", "recoveryAgentRemovalLimitPercent"],
             keep: 20,
             safe: masterDefaults.recoveryAgentRemovalLimitPercent,
-            risk: "every new leader exits if more than 20 % of the agents are lost together with the old one",
+            risk: "every new leader exits if more than 20 % of the agents are lost together with the old leader",
         });
     if (has(upgrade, masterPaths.env, /^MESOS_REGISTRY_FETCH_TIMEOUT=5mins$/m))
         changes.push({
@@ -45,7 +45,7 @@ const findLogging = (upgrade: Upgrade): ChangedDefault[] =>
             path: [kind, "logDefinitions"],
             keep: true,
             safe: false,
-            risk: "the journal has the secrets of definitions, which you should replace",
+            risk: "the journal contains the secrets in app or job definitions, and you should replace those secrets",
         }));
 
 function findMarathonFlags(upgrade: Upgrade): ChangedDefault[] {
@@ -79,14 +79,14 @@ function findRollback({ site: { marathon }, resources }: Upgrade): ChangedDefaul
             path: ["marathon", "onFailure"],
             keep: "keep",
             safe: "rollBack",
-            risk: "a failed update stays, and Marathon's next leader ends the instances that still serve",
+            risk: "a failed update is not rolled back, and Marathon's next leader kills the instances that are still serving",
         });
     if (apps.some((app) => app.onFailure === "rollBack" && !app.crashLoopSec))
         changes.push({
             path: ["marathon", "crashLoopSec"],
             keep: 0,
             safe: DEFAULT_CRASH_LOOP_SEC,
-            risk: "an update that crashes stays until its time limit",
+            risk: "an update whose tasks keep crashing is not rolled back until it times out",
         });
     return changes;
 }
@@ -107,7 +107,7 @@ function findOfFrontend(upgrade: Upgrade): ChangedDefault[] {
             path: ["loadBalancer", "drainSec"],
             keep: 600,
             safe: 0,
-            risk: "a new app, label or agent ends the long connections of all apps ten minutes later",
+            risk: "a new app, label or agent closes the long-lived connections of all apps ten minutes later",
         });
     const { name, ownSec } = ZK_DETECTION;
     const isOpen = discovery?.mesosDns && findMesosDnsSetting(discovery.mesosDns.settings, name) === undefined;

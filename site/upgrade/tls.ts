@@ -39,7 +39,9 @@ const findEnsemble: Finder = (upgrade) => {
     if (members.length === 1) return [describeModes(upgrade, "zookeeper", modes[step], "required")];
     const isLastStep = next === "required";
     const risk = "its quorum ports need no login";
-    const harm = isLastStep ? undefined : `make members refuse each other, unless it is reached in steps (${RUNBOOK})`;
+    const harm = isLastStep
+        ? undefined
+        : `make members refuse each other, unless you change the mode in steps (${RUNBOOK})`;
     return [{ ...describeModes(upgrade, "zookeeper", modes[step], next), risk, harm }];
 };
 

@@ -51,7 +51,7 @@ export function checkPrerequisites(site: SiteConfig, setup: readonly HostSetupPl
             "PREREQUISITE",
             path,
             `needs ${target} on ${abbreviateList(lacking).join(", ")}, where no package or setup step mentions it`,
-            { fix: `${fix}; if the hosts have it already, let a step run \`${proof}\`` },
+            { fix: `${fix}; if the hosts have it already, add a step that runs \`${proof}\`` },
         );
     });
 }

@@ -66,4 +66,4 @@ export const formatConfirmedLoss = (losses: readonly VolumeLoss[]): string =>
     ].join("\n");
 
 export const adviseOnLosses = (cluster: string, losses: readonly Pick<VolumeLoss, "owner">[]): string =>
-    `fix: undo the change, or first move the data (docs/runbooks/storage.md); to lose it, ${adviseConsent(cluster, "volumes", ...losses.map(({ owner }) => owner))}`;
+    `fix: undo the change, or first move the data (docs/runbooks/storage.md); to accept the loss, ${adviseConsent(cluster, "volumes", ...losses.map(({ owner }) => owner))}`;

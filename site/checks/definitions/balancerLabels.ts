@@ -70,9 +70,14 @@ export function checkBalancerLabels({ site, items, jobs }: DeclaredWork, report:
     };
     for (const { definition, source } of [...items.filter(({ kind }) => kind === "pod"), ...jobs])
         for (const { path } of listTexts(definition, source).filter((one) => /\/labels\/HAPROXY_\w*$/i.test(one.path)))
-            report.warn("LABEL_IGNORED", path, "the label has no effect: pods are not served, nor are jobs", {
-                fix: "remove it, or declare an app",
-            });
+            report.warn(
+                "LABEL_IGNORED",
+                path,
+                "the label has no effect: the load balancers do not serve pods or jobs",
+                {
+                    fix: "remove it, or declare an app",
+                },
+            );
     for (const { definition, source } of items.filter(({ kind }) => kind === "app")) {
         const app = readLabelledApp(definition);
         checkGroups(app.labels, balancer.group, source, report);

@@ -30,7 +30,7 @@ function describeNeed({ container }: Demand, pool: PoolConfig): readonly [need: 
     const { containerizer = "mesos", images } = container ?? {};
     if (!pool.containerizers.includes(containerizer)) return [`the containerizer ${containerizer}`, containerizer];
     const lacksImages = images !== undefined && !pool.imageProviders.includes(images);
-    return lacksImages ? [`the image provider ${images}`, "images"] : ["an isolator that it needs", "isolators"];
+    return lacksImages ? [`the image provider ${images}`, "images"] : ["a required isolator", "isolators"];
 }
 
 /** An attribute that all able agents have with one value, and no other agent. */

@@ -19,7 +19,7 @@ function checkItems({ site, items }: DeclaredWork, report: DefinitionReport): vo
         const fixes = isFiltered ? ["add gpu_resources to marathon.features"] : [];
         if (!withGpuPolicy(demand, withOffers).usesGpuAgents)
             fixes.push(`give the ${kind} the label \`GPU_SCHEDULING_BEHAVIOR: unrestricted\``);
-        const effect = isFiltered ? "it gets no offers" : "Marathon declines offers with free GPUs for it";
+        const effect = isFiltered ? "it gets no offers" : "Marathon does not start it on offers that include free GPUs";
         report.warn("GPU_AGENTS_ONLY", source, `all agents that fit this ${kind} have GPUs, so ${effect}`, {
             value: pools.join(", "),
             fix: `${fixes.join(", and ")}; or add a pool without GPUs`,
@@ -41,7 +41,7 @@ function checkJobs({ site, jobs }: DeclaredWork, report: DefinitionReport): void
             report.warn(
                 "GPU_AGENTS_ONLY",
                 source,
-                "all agents that fit this job have GPUs, which Metronome leaves to others",
+                "all agents that fit this job have GPUs, and Metronome leaves such agents to work that needs GPUs",
                 {
                     value: pools.join(", "),
                     fix: "add `gpu_scheduling_behavior: unrestricted` to metronome.settings; or add a pool without GPUs",

@@ -18,7 +18,7 @@ export function checkHandOver({ marathon }: SiteConfig, items: readonly CheckedI
                       value: id,
                       fix:
                           suggestName(id, ids) ??
-                          "keep its file or resource for one up with this entry, or it would be deleted; after that up, remove both",
+                          "keep the app's or pod's file or resource until up has run once with this entry, or the app or pod would be deleted; then remove both the definition and this entry",
                   },
               ),
     );

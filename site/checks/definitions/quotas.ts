@@ -44,11 +44,16 @@ function checkRole(
         const path = `quotas.${role}.limits.${resource}`;
         const tooLarge = uses.filter(({ demand }) => demand.instances > 0 && demand[resource] > limit);
         for (const { source, demand } of tooLarge)
-            report.warn("QUOTA_FIT", source, `no instance can start: ${path} is less than its ${name}`, {
-                value: demand[resource],
-                allowed: `up to ${limit}`,
-                fix: `raise ${path}, or lower ${name}`,
-            });
+            report.warn(
+                "QUOTA_FIT",
+                source,
+                `no instance can start: ${path} is less than the ${name} of one instance`,
+                {
+                    value: demand[resource],
+                    allowed: `up to ${limit}`,
+                    fix: `raise ${path}, or lower ${name}`,
+                },
+            );
         const total = sumOf(uses, resource);
         if (tooLarge.length === 0 && total > limit)
             report.warn(

@@ -86,7 +86,7 @@ export function checkCoverage(site: SiteConfig, appData: readonly DataConfig[]):
         // Such as a team's stack of apps.
         if (listTimerHosts(site).length === 0 && (unsaved.length === 0 || Object.keys(site.hosts).length === 0))
             return [];
-        const fix = `add backup: {recipients: [KEY], to: ssh://USER@HOST/FOLDER} (docs/runbooks/backup.md), or \`backup: false\` if that is meant`;
+        const fix = `add backup: {recipients: [KEY], to: ssh://USER@HOST/FOLDER} (docs/runbooks/backup.md), or \`backup: false\` if you want no backups`;
         return [makeIssue("BACKUP_NONE", "backup", "is not declared, so nothing is backed up", { fix })];
     }
     const known = listKnownData(site, appData).flatMap(({ name, key }) => [key, name]);
@@ -103,7 +103,7 @@ export function checkCoverage(site: SiteConfig, appData: readonly DataConfig[]):
     const remedy =
         backup.timer === undefined
             ? `the hosts save their data only to a store that they can reach: set \`backup.to\` to ${STORES}`
-            : "give it an entry in `backup.data`, on hosts of a pool without `autoscale` (docs/runbooks/data.md)";
+            : "give the data an entry in `backup.data`, on hosts of a pool without `autoscale` (docs/runbooks/data.md)";
     const fix = `${remedy}; or list its name in \`backup.exclude\``;
     return [...unknown, makeIssue("BACKUP_UNSAVED", "backup", `does not cover ${unsaved.join("; ")}`, { fix })];
 }
