@@ -27,7 +27,9 @@ type Headers = Readonly<Record<string, string>>;
 async function openUrl(url: URL, headers: Headers, ca: string | undefined): Promise<IncomingMessage> {
     const response = await followRedirects(url, { headers, ca }, SILENCE_MS).catch((error: unknown) => {
         const isUntrusted = error instanceof RequestError && error.hasBadCertificate;
-        throw new UserError(`${url.host}: ${firstLine(error)}${isUntrusted ? "; name its authority with --ca" : ""}`);
+        throw new UserError(
+            `${url.host}: ${firstLine(error)}${isUntrusted ? "; specify its certificate authority with --ca" : ""}`,
+        );
     });
     return new URL(response.url ?? url).origin === url.origin ? response : requireSuccess(response);
 }

@@ -21,7 +21,7 @@ export interface EndedWorker {
 async function askMember(url: string, project: string): Promise<EndedWorker[]> {
     const path = `${ENDED_PATH}?project=${encodeURIComponent(project)}`;
     const { response, text } = await requestText(joinUrl(url, path), { headers: {} }, TIMEOUT_MS);
-    if (response.statusCode !== 200) throw new Error(`${url} does not lead`);
+    if (response.statusCode !== 200) throw new Error(`${url} is not the leader`);
     return objectsIn(JSON.parse(text)).map(({ id, timeMs, reason, cause }) => ({
         id: asString(id),
         timeMs: asNumber(timeMs),

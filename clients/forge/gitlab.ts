@@ -149,7 +149,7 @@ async function findGitlabTarget(connection: Connection, projectPath: string, pul
         id: shown === undefined ? `request ${pull.number}` : `pipeline ${shown.id}`,
         warning:
             hidden &&
-            `shows only statuses, which hide its own pipeline ${hidden.id}; run a new pipeline for the request`,
+            `shows a pipeline that has only commit statuses, and that hides the request's own pipeline ${hidden.id}; run a new pipeline for the request`,
         async post(status) {
             if (address !== undefined)
                 try {

@@ -51,7 +51,7 @@ interface Obstacle {
 const MAX_PARALLEL_CHANGES = 4;
 
 const TOO_MANY: Obstacle = {
-    progress: "waits: Marathon runs as many deployments as it allows",
+    progress: "waits: Marathon has reached its limit of running deployments",
     error: "Marathon already runs as many deployments as it allows (--max_running_deployments)",
     locks: [],
 };
@@ -129,7 +129,7 @@ export class ChangeSender {
         const commands = locks.map((id) => `\n    ${this.formatCancel(id)}`).join("");
         return {
             progress: `waits for deployment ${names}`,
-            error: `locked by deployment ${names}; nothing was changed\n  fix: run up again when it has ended. If it is stuck, end it, which undoes nothing:${commands}`,
+            error: `locked by deployment ${names}; nothing was changed\n  fix: run up again when the deployment has ended. If it is stuck, cancel it without a rollback:${commands}`,
             locks,
         };
     }

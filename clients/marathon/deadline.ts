@@ -49,7 +49,9 @@ export class Deadline {
         const awaited = (await listAwaitedAgents().catch(() => [])).join(", ");
         if (awaited !== "") this.endsAt = Math.min(graceEnd, this.latest);
         if (awaited !== "" && awaited !== this.awaited)
-            log(`the new instances serve; waits longer for the old ones, until Mesos gives up ${awaited}`);
+            log(
+                `the new instances are serving; the wait for the old ones to stop is extended until Mesos gives up on ${awaited}`,
+            );
         this.awaited = awaited;
     }
 }

@@ -54,7 +54,7 @@ const PROBATION_POLLS = 2;
 const STALL_POLLS = 5;
 /** Polling intervals between two looks at the masters. */
 const MASTER_POLLS = 20;
-const STALLED = "Marathon starts no further instance, as happens when a new one is lost with its agent";
+const STALLED = "Marathon has stopped starting instances, which happens when a new instance is lost with its agent";
 
 /** Marathon ends a deployment as soon as tasks without a health check have started, even if they exit at once. */
 class Probation {

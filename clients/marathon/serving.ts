@@ -79,7 +79,7 @@ async function askBalancer(url: string, route: Route, app: string | undefined): 
         );
         if (apps === undefined || group === undefined) return { url, kind: "old" };
         if (isOutdated === true || isStarting === true)
-            return { url, kind: "dead", reason: "it does not follow Marathon's apps" };
+            return { url, kind: "dead", reason: "its list of Marathon's apps is not up to date" };
         const facts = { group, certificates: hasTls === true ? ["any"] : [] };
         return { url, kind: "serving", facts, apps };
     } catch (error) {

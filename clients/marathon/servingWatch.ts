@@ -122,6 +122,6 @@ export class ServingWatch {
         if (others.length > 0) this.target.warn(`served, but not by the load balancer ${others.join(", ")}`);
         const served = views.find((view) => !lagging.includes(view));
         for (const { text } of served?.serving?.obstacles ?? [])
-            this.target.warn(`stands by: ${text}, until that app gives it up`);
+            this.target.warn(`on standby: ${text}, until that app releases it`);
     }
 }

@@ -139,7 +139,7 @@ export class AgentClient {
         const { principal = OPERATOR } = this.operator ?? {};
         if (principal === OPERATOR)
             return new UserError(`${subject} refuses the operator's credential (HTTP ${status})`);
-        const message = `${subject} refuses this to the reader ${principal} (HTTP ${status})`;
+        const message = `${subject} denies the reader ${principal} access (HTTP ${status})`;
         return status === 403 ? new ReaderRefusedError(message) : new UserError(message);
     }
 

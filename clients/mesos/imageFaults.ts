@@ -37,7 +37,7 @@ export const imageFaults: readonly (readonly [RegExp, { readonly text: string; r
         /'404 Not Found' when trying to get the manifest/,
         {
             text: "the image is in the OCI format, which the Mesos containerizer cannot pull, or it does not exist",
-            fix: `\`pulumi-mesos preview\` tells which; for OCI, ${CONVERT_IMAGE_FIX}`,
+            fix: `\`pulumi-mesos preview\` shows which is the case; for an OCI image, ${CONVERT_IMAGE_FIX}`,
         },
     ],
 ];

@@ -228,7 +228,7 @@ function refuseCarriageReturns(used: readonly unknown[], env: Environment["env"]
     const names = Object.keys(env).filter((name) => name.startsWith("OS_") && env[name]?.endsWith("\r"));
     if (names.some((name) => used.includes(env[name])))
         throw new UserError(
-            `a carriage return ends ${names.sort().join(", ")}: the openrc file has Windows line ends\n  fix: tr -d '\\r' <FILE >openrc.sh, and source that in a new shell`,
+            `there is a carriage return at the end of ${names.sort().join(", ")}: the openrc file has Windows line ends\n  fix: tr -d '\\r' <FILE >openrc.sh, and source that in a new shell`,
         );
 }
 

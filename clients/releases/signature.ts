@@ -60,6 +60,6 @@ export async function fetchSigned(
     const expected = sign(keyFile, subject, challenge, signed);
     if (given.length === expected.length && timingSafeEqual(given, expected)) return JSON.parse(signed);
     throw new Error(
-        "the answer lacks its signature, so another program has the port, or `up` has not reached both hosts",
+        "the answer has no valid signature: either another program listens on the port, or `up` has not yet updated both hosts",
     );
 }

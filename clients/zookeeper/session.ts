@@ -93,7 +93,9 @@ export class ZooKeeperSession {
         const isOpen = (): boolean => session.connection !== undefined;
         if (await pollUntil(openTimeoutMs / 1000, isOpen, Boolean, { pauseMs: POLL_MS })) return session;
         await session.close();
-        throw new Error(`no ZooKeeper server of ${servers.join(", ")} gave a session within ${openTimeoutMs} ms`);
+        throw new Error(
+            `no session could be opened with the ZooKeeper servers ${servers.join(", ")} within ${openTimeoutMs} ms`,
+        );
     }
 
     /** As granted by the servers. */

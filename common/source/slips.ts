@@ -44,7 +44,7 @@ const commandSigns: readonly Sign[] = [
     // An apostrophe within a word is prose.
     typographicQuotes(/[“”„‘]/),
     [/(?<=^|\s)[–—−][\w-]/, "an option begins with a typographic dash", "replace it by - or --"],
-    [/&amp;&amp;| &[gl]t; |=&quot;/, "the text has an escape of HTML, such as &quot;", "write the character itself"],
+    [/&amp;&amp;| &[gl]t; |=&quot;/, "the text has an HTML entity, such as &quot;", "write the character itself"],
 ];
 
 /** What a shell would not read as it was meant. Comments may hold any characters. */
@@ -92,6 +92,6 @@ export function findNumberText(node: ParsedNode | null, value: unknown): string 
 /** The fix for a number, a truth value, a map or a list where text is expected. */
 export function suggestQuoting(value: unknown): string | undefined {
     if (typeof value === "number" || typeof value === "boolean") return QUOTE_VALUE;
-    if (Array.isArray(value)) return "write one text; if it begins with [, put it in quotation marks";
+    if (Array.isArray(value)) return "write a single string; if it begins with [, put it in quotation marks";
     return isObject(value) ? 'text that contains ": " or begins with { needs quotation marks' : undefined;
 }

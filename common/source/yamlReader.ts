@@ -125,7 +125,11 @@ export class YamlReader {
         if (this.unknownAnchors.has(name)) return null;
         this.unknownAnchors.add(name);
         const fix = suggestName(name, this.anchors.keys()) ?? `define it first, or ${QUOTE}`;
-        return this.refuse(node, "* refers to an anchor, but no value before this one has that anchor", fix);
+        return this.refuse(
+            node,
+            "YAML reads a value that begins with * as an alias, but no anchor of that name is defined before it",
+            fix,
+        );
     }
 
     /**

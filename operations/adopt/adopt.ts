@@ -92,7 +92,7 @@ async function requireAdoptable(
     const state = await stack.exportState();
     if (state !== undefined && !canDiscard)
         throw new UserError(
-            `the stack ${site.stack} has a state: there is nothing to adopt, ${formatCommand("up")} continues from it\n  fix: if the state was only created after the loss, replace it, which changes neither hosts nor clouds: pulumi-mesos adopt -s ${site.stack} --discard-state`,
+            `the stack ${site.stack} has a state: there is nothing to adopt, ${formatCommand("up")} continues from it\n  fix: if this state was created after the original state was lost, replace it, which changes neither hosts nor clouds: pulumi-mesos adopt -s ${site.stack} --discard-state`,
         );
     return state;
 }
@@ -126,7 +126,7 @@ function refusePlainServers({ certificates }: SitePlan, found: FoundSecrets): vo
     }).map(({ section }) => section);
     if (plain.length > 0)
         throw new UserError(
-            `nothing was changed: no host that answers has a certificate for ${plain.join(", ")}\n  fix: if they run in plain text, write \`tls: false\` in each of these sections, and turn TLS on later (docs/runbooks/tls.md)`,
+            `nothing was changed: no host that answers has a certificate for ${plain.join(", ")}\n  fix: if these services run without TLS, write \`tls: false\` in each of these sections, and turn TLS on later (docs/runbooks/tls.md)`,
         );
 }
 
@@ -172,7 +172,7 @@ async function adoptSecrets(context: RescueContext, preferredHosts: readonly str
     if (outdatedHosts.length > 0)
         progress.log(`these hosts have other secrets, which the next up replaces: ${outdatedHosts.join(", ")}`);
     if (found.get(executorKeySecret)?.some(({ value }) => value !== secrets.get(executorKeySecret)))
-        progress.log(`the next up drains the agents that have another ${executorKeySecret}`);
+        progress.log(`the next up drains the agents that have a different ${executorKeySecret}`);
     await adoptCertificates(context, found);
 }
 
@@ -189,7 +189,7 @@ function explainMissingSecrets(
         );
     if (conflicts.length > 0)
         lines.push(
-            `fix: hosts have different values, separated by "|", because a rotation was interrupted. Name the host whose values are to be used with --as-on HOST, and another one for secrets that it does not have. Best are the leading master and the leading server of a scheduler; the next up changes the other hosts`,
+            `fix: hosts have different values, separated by "|", because a rotation was interrupted. Use --as-on HOST to choose the host whose values to keep, and name a second host for any secrets that the first does not have. Prefer the leading master and the leading server of a scheduler; the next up changes the other hosts`,
         );
     return `nothing was changed: not all secrets can be read from the hosts\n  ${lines.join("\n  ")}`;
 }
@@ -206,5 +206,5 @@ async function adoptCertificates({ site, stack, progress }: RescueContext, found
         },
         () => `${Object.keys(servers).length} of ${site.plan.certificates?.servers.length ?? 0} servers`,
     );
-    progress.log("a new authority replaces it in three runs: docs/runbooks/secrets.md#adopted");
+    progress.log("a new certificate authority replaces the lost one over three runs: docs/runbooks/secrets.md#adopted");
 }

@@ -57,7 +57,7 @@ function refuseUnknown(resources: readonly RecordedResource[]): void {
     if (resources.length === 0) return;
     const lines = resources.map(({ type, urn }) => `  ${nameOf(urn)} (${type})`);
     throw new UserError(
-        `nothing was changed: the site is built on resources of the program that cannot be found\n${lines.join("\n")}\n  fix: give each the option \`import\` with its id; for one in OpenStack, its present \`name\` is enough`,
+        `nothing was changed: the site depends on these resources of the Pulumi program, which cannot be found\n${lines.join("\n")}\n  fix: set the option \`import\` of each resource to its id; for an OpenStack resource, its current \`name\` is enough`,
     );
 }
 

@@ -90,6 +90,6 @@ export const findableTypes: readonly string[] = Object.keys(finders).map((type) 
  */
 export async function findIds(api: OpenStack, type: string, inputs: Inputs): Promise<readonly string[]> {
     const find = finders[type.replace(/^openstack:/, "")];
-    if (find === undefined) throw new Error(`resources of the type ${type} cannot be found`);
+    if (find === undefined) throw new Error(`resources of the type ${type} cannot be looked up`);
     return [...new Set(await find(api, inputs))].filter((id) => id !== "");
 }

@@ -39,6 +39,6 @@ export async function updateCheckout(
     await run("npm ci", "npm ci --no-audit --no-fund");
     if (!hasVersionOf(bundle))
         log(
-            `${folder} has another version of pulumi-mesos than the last up\n  fix: push the package-lock.json of that up, and update the checkout`,
+            `${folder} has a different version of pulumi-mesos than the last up used\n  fix: push the package-lock.json that the last up used, and update the checkout`,
         );
 }

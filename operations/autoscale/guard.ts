@@ -62,7 +62,7 @@ export function findForbiddenSteps(
         )
         .map(({ change, urn }) =>
             urn.includes(`${HOST_CONFIG}::autoscaler-`)
-                ? "the autoscaler's checkout declares another site than the last `up`"
+                ? "the autoscaler's checkout differs from the site that the last `up` deployed"
                 : `it would ${change} ${nameOf(urn)}`,
         );
 }

@@ -150,7 +150,7 @@ export class SiteObserver {
             try {
                 return (await reading) ?? [];
             } catch (error) {
-                unread.push(`cannot read what waits in ${title}: ${firstLine(error)}`);
+                unread.push(`cannot read the queue of ${title}: ${firstLine(error)}`);
                 return [];
             }
         };

@@ -54,7 +54,9 @@ async function findLeader(part: HostPart, members: readonly Member[]): Promise<M
     const errors = [...states.values()]
         .flatMap((state) => ("error" in state ? state.error : (state.failedRequests ?? [])))
         .map((error) => `\n  ${error}`);
-    throw new UserError(`${partTitles[part]}: no host leads, so no complete copy can be made${errors.join("")}`);
+    throw new UserError(
+        `${partTitles[part]}: no host is the leader, so no complete copy can be made${errors.join("")}`,
+    );
 }
 
 const STORE_SEC = 60;

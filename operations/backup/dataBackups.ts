@@ -80,12 +80,12 @@ function describeSpareVolumes(records: ReadonlyMap<string, DataRecord>): string[
     return all.flatMap(({ id, host, path, generation, isGivenUp }) => {
         const twins = all.filter((other) => other.id === id && other.host !== host && other.isGivenUp !== true);
         if (isGivenUp === true || twins.some((twin) => twin.generation > generation))
-            return `${host} still has ${path}, which was given up and is not saved: copy what you need, empty it, and run backup`;
+            return `${host} still has ${path}, which was abandoned and is no longer backed up: copy the files that you need, empty the folder, and run backup`;
         // Version 1.2 left no claim when it moved a volume.
         const equal = twins.find((twin) => twin.generation === generation && twin.host > host);
         return equal === undefined
             ? []
-            : `${host} and ${equal.host} both save the volume ${id}: empty the one that no task uses, and run backup`;
+            : `${host} and ${equal.host} both back up the volume ${id}: empty the copy that no task uses, and run backup`;
     });
 }
 

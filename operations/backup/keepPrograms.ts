@@ -140,7 +140,7 @@ export async function keepPrograms(
     for (const same of groupBy(all, ({ planned }) => JSON.stringify(planned)).values()) {
         const [{ planned, host }] = same;
         if (same.some((one) => installed.includes(one))) continue;
-        const text = `${planned.name}, as declared for ${host}, is on no host that answers`;
+        const text = `${planned.name}, as declared for ${host}, is not installed on any reachable host`;
         if (programs.some(({ name, hosts }) => name === planned.name && hosts.includes(host)))
             progress.log(`warning: ${text}; the earlier copy is kept`);
         else problems.push(`${text}: run up, then back up again`);

@@ -40,7 +40,7 @@ export function listStores({ site: { backup, rehearsal } }: RescueSite, isPipeli
     const shared = timer === undefined || storeKindOf(timer.to) === "folder" ? [] : [timer.to];
     if (isPipeline && shared.length === 0)
         throw new UserError(
-            `backup.to is ${to}, a folder that ends with this job\n  fix: name a store with ssh:// or s3://, or a mounted folder by its absolute path`,
+            `backup.to is ${to}, a folder that is lost when this CI job ends\n  fix: name a store with ssh:// or s3://, or a mounted folder by its absolute path`,
         );
     return isPipeline ? shared : [to, ...shared];
 }

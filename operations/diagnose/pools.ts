@@ -21,7 +21,7 @@ export async function addPoolTroubles(
         if (loss === undefined) return { ...answer, notes: [...answer.notes, ...texts] };
         // Advice about its power, or about a refresh, would mislead.
         const fix =
-            "nothing: the autoscaler or the next `up` removes it, and the pool gets another machine if work needs one";
+            "none needed: the autoscaler or the next `up` removes the host, and the pool gets another machine if work needs one";
         return { ...answer, reasons: [{ code: "pool", text: loss, fix }] };
     }
     if (waiting.length === 0) return { ...answer, notes: [...answer.notes, ...texts] };

@@ -55,7 +55,7 @@ function chooseTarget(
     const matches = matchTargets(query, others);
     if (matches.length <= 1) return matches[0];
     throw new UsageError(
-        `"${query}" can be ${matches.map(({ item }) => fullNameOf(item)).join(", ")}: give one of these`,
+        `"${query}" matches ${matches.map(({ item }) => fullNameOf(item)).join(", ")}: give one of these`,
     );
 }
 

@@ -11,12 +11,16 @@ function adviseMove({ host, kind, path, data }: SoleHost): string {
     const edit = `name another host in \`${path}\`, and run \`pulumi-mesos up\``;
     if (data === undefined) return edit;
     return data.backup === undefined
-        ? `bring ${host} back, because no backup has the data; to start empty, ${edit} with the consent that it names`
-        : `${edit}; it continues from its last snapshot`;
+        ? `bring ${host} back, because no backup has the data; to start empty, ${edit} with the consent that \`up\` asks for`
+        : `${edit}; the work continues from the last snapshot of its data`;
 }
 
 function explainSoleHost(sole: SoleHost): Reason {
-    const reason = { code: "stopped", text: `${sole.section} has stopped with it.`, fix: adviseMove(sole) };
+    const reason = {
+        code: "stopped",
+        text: `${sole.section} has stopped because this host is down.`,
+        fix: adviseMove(sole),
+    };
     return sole.kind === "quorum" ? reason : { ...reason, field: sole.path };
 }
 

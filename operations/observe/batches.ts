@@ -33,7 +33,7 @@ export async function requireBatch(site: OpenSite, query: string, run?: string):
     const [work] = matches;
     if (work === undefined) throw unknownTarget(query, listBatches(site), ["campaign"]);
     if (matches.length > 1)
-        throw new UsageError(`"${query}" can be ${matches.map(fullNameOf).join(", ")}: give one of these`);
+        throw new UsageError(`"${query}" matches ${matches.map(fullNameOf).join(", ")}: give one of these`);
     const { kind, name, host, url, tokenSecret = "" } = work;
     const title = `${kind} ${name}`;
     const token = await site.state.readSecret(tokenSecret);

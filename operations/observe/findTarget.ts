@@ -64,7 +64,7 @@ export function findTarget<T extends Target<string>>(query: string, targets: rea
     if (matches.length <= 1) return matches[0];
     const hasKinds = new Set(matches.map(({ kind }) => kind)).size > 1;
     throw new UsageError(
-        `"${query}" can be ${listTargets(matches)}: give the whole name${hasKinds ? ", or --kind" : ""}`,
+        `"${query}" matches ${listTargets(matches)}: give the whole name${hasKinds ? ", or --kind" : ""}`,
     );
 }
 

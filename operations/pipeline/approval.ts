@@ -38,7 +38,7 @@ function listNewLeaves(before: unknown, after: unknown): Leaf[] {
 /** The engine has another YAML parser. If only digits change, nothing can be hidden where the two disagree. */
 function judgeStackFile(before: string, after: string): string | undefined {
     const maskNumbers = (text: string): string => text.replace(/\d+(\.\d+)?/g, "0");
-    if (maskNumbers(before) !== maskNumbers(after)) return "more than numbers change";
+    if (maskNumbers(before) !== maskNumbers(after)) return "the change is not limited to numbers";
     const readTexts = (text: string): unknown => parse(text, { schema: "failsafe", logLevel: "error" });
     const [old, next] = [readTexts(before), readTexts(after)];
     const other = [...listNewLeaves(old, next), ...listNewLeaves(next, old)].find(
@@ -72,7 +72,7 @@ function listDefinitionFolders({ file, folder }: StackLocation): string[] {
 
 async function judgeContents({ read }: ChangedFile, judge: typeof judgeStackFile): Promise<string | undefined> {
     const [before, after] = (await read()).map((bytes) => decodeText(bytes));
-    if (typeof before !== "string" || typeof after !== "string") return "it is not a text";
+    if (typeof before !== "string" || typeof after !== "string") return "it is not a text file";
     try {
         return judge(before, after);
     } catch {

@@ -29,7 +29,7 @@ function listFindings({ report, preview, isEmpty }: Plan): string[] {
         ...(isEmpty || report.verdict === "refused" ? [] : ["there are changes to deploy"]),
         ...preview.facts.filter(({ kind }) => kind === "poolLimit").map(({ message }) => message),
         ...listConsents(preview).map((consent) => `confirm is still set to ${consent}: remove it`),
-        ...(due.length > 0 ? [`certificates wait for a deployment: ${formatNames(due)}`] : []),
+        ...(due.length > 0 ? [`certificates are waiting to be deployed: ${formatNames(due)}`] : []),
         // Without a limit, the site declares no backup. That of the state must be current, whatever its age.
         ...(backups?.maxHours === undefined
             ? []

@@ -39,10 +39,10 @@ async function explainUnreviewed(
     stack: string,
     plan: Plan,
 ): Promise<string | undefined> {
-    if (request === undefined) return "This commit comes from no merged request.";
+    if (request === undefined) return "This commit does not come from a merged request.";
     const mark = reviewMark(stack, plan, request.commit);
     if ((await forge.listOwnComments(request.number)).some((text) => text.startsWith(mark))) return undefined;
-    return "The plan has changed since its preview, or the request's last commit had none.";
+    return "The plan has changed since its preview, or the request's last commit was not previewed.";
 }
 
 /** With this in `PLAN`, a maintainer removes exactly the locks that the engine's message names. */
@@ -69,7 +69,7 @@ function describeFailure(stack: string, plan: Plan, stderr: string): Block[] {
         return [
             heading(2, `The deployment of ${stack} failed`),
             paragraph(
-                "A part may be applied: see the log of the pipeline. Merge a fix or a revert, or run the job again.",
+                "Some changes may have been applied: see the log of the pipeline. Merge a fix or a revert, or run the job again.",
             ),
         ];
     const holders = parseStateLocks(stderr).map(({ user, host, since }) => `${user}@${host} since ${since}`);
@@ -85,7 +85,7 @@ async function describeSuccess(stack: string, plan: Plan, planAgain: () => Promi
     const done = paragraph(`Plan ${plan.id}.`);
     const next = plan.report.verdict === "changes" ? await planAgain().catch(firstLine) : undefined;
     if (typeof next === "string")
-        return [heading(2, `Deployed ${stack}`), done, paragraph(`It is not known whether a step remains: ${next}`)];
+        return [heading(2, `Deployed ${stack}`), done, paragraph(`The check for remaining changes failed: ${next}`)];
     const partly = [heading(2, `Partly deployed ${stack}`), done];
     if (next?.report.verdict === "changes") {
         const purpose =

@@ -103,7 +103,7 @@ export async function makePlan(location: StackLocation, options: StepOptions): P
             : [
                   paragraph(
                       strong("Also removes"),
-                      ` what an interrupted run was creating: ${formatNames(leftovers.map(nameOf))}.`,
+                      ` the resources that an interrupted run was creating: ${formatNames(leftovers.map(nameOf))}.`,
                   ),
               ]),
     ];

@@ -34,7 +34,7 @@ async function askForApproval(
         heading(2, `The preview of ${stack} waits for an approval`),
         codeBlock(limitLines(reasons, MAX_REASONS)),
         paragraph(
-            "The preview gives these changes the site's secrets. A maintainer reads them, and then runs the default branch's pipeline with REQUEST ",
+            "A preview would give these changes access to the site's secrets. To approve it, a maintainer reviews the changes, and then runs the default branch's pipeline with REQUEST ",
             codeSpans(request),
             " and COMMIT ",
             codeSpans(commit),

@@ -22,10 +22,11 @@ const isUp = (role: Role | undefined): boolean => isServing(role) || role === "s
 
 function warnOfGap({ config: { service, units }, warn }: PreparedHost): void {
     if (service.kind !== "loadBalancer" && service.kind !== "nameServer") return;
-    if (service.members.length === 1) warn("warning: it is the only one, so its clients fail until the host is back");
+    if (service.members.length === 1)
+        warn("warning: this service runs on no other host, so its clients fail until the host is back");
     else if (service.kind === "loadBalancer" && !(ADDRESS_UNIT in units))
         warn(
-            "warning: without loadBalancer.sharedAddress, its clients fail unless whatever sends them here watches /healthy",
+            "warning: without loadBalancer.sharedAddress, this load balancer's clients fail unless the system that routes them to it checks /healthy",
         );
 }
 
@@ -83,8 +84,8 @@ export class Rebooter {
                 throw new HostError(
                     host,
                     "preflight",
-                    `${titleInSentence(config.service.kind)} serves only here: it is down on ${others.join(", ")}`,
-                    "bring it back there, then run again",
+                    `${titleInSentence(config.service.kind)} is up only on this host: it is down on ${others.join(", ")}`,
+                    "bring the service back on those hosts, then run again",
                 );
             if (isUp(roles.get(host))) await this.dependencies.updates?.admit(prepared);
             await this.dependencies.strategy(config).prepareChange?.(prepared);

@@ -27,7 +27,7 @@ const titles: Readonly<Record<string, string>> = {
     "openstack:networking/network:Network": "network",
     "openstack:networking/subnet:Subnet": "subnet",
     "openstack:networking/router:Router": "router",
-    "openstack:networking/routerInterface:RouterInterface": "leg of a router",
+    "openstack:networking/routerInterface:RouterInterface": "router interface",
     "openstack:networking/secGroup:SecGroup": "security group",
     "openstack:networking/secGroupRule:SecGroupRule": securityRule,
     "openstack:networking/addressGroupV2:AddressGroupV2": "address group",

@@ -67,8 +67,8 @@ const otherTitles: Readonly<Record<string, string>> = {
     Lookup: "recorded id of an image or network",
     Machine: "host keys, properties or file system of a machine",
     AuthorizedKeys: "SSH keys",
-    BackupAccess: "keys of the hosts on the store of backups",
-    WorkData: "place of a workload's data",
+    BackupAccess: "hosts' keys for the backup store",
+    WorkData: "location of a workload's data",
 };
 
 const participles = {

@@ -101,8 +101,8 @@ export function describeSetup({ step, hosts, action }: SetupChange): string {
         case "undo":
             return `will undo setup step ${step} on ${place}`;
         case "forget":
-            return `setup step ${step} is removed, and what it did stays, on ${place}`;
+            return `setup step ${step} is removed without being undone on ${place}`;
         case "keep":
-            return `setup step ${step} has other settings, and does not run again, on ${place}`;
+            return `setup step ${step} has changed settings, but does not run again on ${place}`;
     }
 }

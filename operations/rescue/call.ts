@@ -35,7 +35,7 @@ export interface Call extends RescueContext {
 
 /** A new key would open no backup. */
 const FIND_BACKUPS =
-    "if the site has backups, name their place with --from LOCATION. Without any, `restore --survivor HOST` and `adopt` use what is left on the hosts (docs/runbooks/rescue.md)";
+    "if the site has backups, give their location with --from LOCATION. Without any, `restore --survivor HOST` and `adopt` use what is left on the hosts (docs/runbooks/rescue.md)";
 
 export const openDeclaredStore = (call: Call): Promise<BackupStore> =>
     openSiteStore(

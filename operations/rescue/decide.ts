@@ -51,7 +51,7 @@ export function decideRestore(
         .filter((member) => "hasData" in member && member.hasData && !isCopy(member.restored))
         .map(({ host }) => host);
     if (isMajority(holders) && survivor === undefined && !replace)
-        return { action: "leave", reason: `there is data for a quorum on ${holders.join(", ")}` };
+        return { action: "leave", reason: `a quorum of members has data: ${holders.join(", ")}` };
     const errors = members.flatMap((member) => ("error" in member ? [member.error] : []));
     if (errors.length > 0) return { action: "refuse", reasons: errors };
     if (survivor !== undefined && !holders.includes(survivor))

@@ -24,7 +24,7 @@ export async function leaveClaims({ site, progress }: RescueContext, claims: rea
     if (site.site.rehearsal !== undefined) return;
     const warn = (error: unknown): void =>
         progress.conclude(
-            `warning: the store does not know of this restore, so keep the old hosts off until the next backup: ${firstLine(error)}`,
+            `warning: this restore could not be recorded in the backup store, so keep the old hosts off until the next backup: ${firstLine(error)}`,
         );
     await runOnEach(claims, (claim) => askTwice(claim).catch(warn));
 }

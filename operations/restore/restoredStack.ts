@@ -166,7 +166,9 @@ export class RestoredStack extends SiteStack {
             const saved = settings.find((one) => formatSettingPath(one) === name);
             if (saved === undefined) {
                 await this.runCommand(["config", "rm", ...key]);
-                this.log(`warning: ${name} is newer than the backup, and lost with the key: set it again`);
+                this.log(
+                    `warning: ${name} was set after the backup, and cannot be decrypted without the lost key: set it again`,
+                );
                 continue;
             }
             // The engine drops one newline at the end.

@@ -53,7 +53,7 @@ export async function discardOrphans(
     const losses = [formatCount(orphan.taskIds.length, "task"), ...orphan.volumes.map(formatVolume)];
     if (!confirms(site, "forget", id))
         throw new UserError(
-            `nothing was changed: this ends ${orphan.name ?? "the framework"} for good, and deletes:\n${losses.map((line) => `    ${line}\n`).join("")}  fix: if its scheduler is not merely down, ${adviseConsent(site.cluster, "forget", id)}`,
+            `nothing was changed: this ends ${orphan.name ?? "the framework"} for good, and deletes:\n${losses.map((line) => `    ${line}\n`).join("")}  fix: if its scheduler will not come back, ${adviseConsent(site.cluster, "forget", id)}`,
         );
     if (orphan.name !== undefined)
         await masters.callOperatorApi("TEARDOWN", { teardown: { framework_id: { value: id } } });

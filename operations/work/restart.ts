@@ -43,7 +43,7 @@ async function awaitHealth(
     return outcome.kind === "done" ? undefined : outcome;
 }
 
-const askWhy = (id: string): string => `\`pulumi-mesos why ${id}\` shows the cause; remove it, and restart again`;
+const askWhy = (id: string): string => `\`pulumi-mesos why ${id}\` shows the cause; fix it, and restart again`;
 
 /** Marathon gives the same definition a new version, and deploys that (`markedForRestarting` in AppDefinition.scala). */
 async function deployAgain(request: RestartRequest, { version, instances }: AppStatus): Promise<RestartResult> {
@@ -68,7 +68,7 @@ async function deployAgain(request: RestartRequest, { version, instances }: AppS
     return {
         state: "failed",
         reason: `${failure.reason}. Marathon keeps trying`,
-        fix: `\`pulumi-mesos why ${id}\` shows the cause; the restart finishes by itself once that is removed`,
+        fix: `\`pulumi-mesos why ${id}\` shows the cause; the restart finishes by itself once the cause is fixed`,
     };
 }
 
@@ -107,7 +107,7 @@ async function restartInTurn(request: RestartRequest, status: AppStatus): Promis
     const listed = (await listInstances(client, kind, id)).filter(({ state }) => state !== "ended");
     if (listed.some(({ state }) => state === "unreachable"))
         return { state: "refused", reason: `the agent of an instance of ${id} is unreachable`, fix: askWhy(id) };
-    log(`${id} gets no additional instance, so each one ends before its replacement starts`);
+    log(`${id} is restarted without a spare instance, so each instance stops before its replacement starts`);
     const serves = ({ state }: Instance): boolean => state === "healthy" || state === "unchecked";
     const serving = listed.filter(serves);
     // After failures, Marathon waits for up to `maxLaunchDelaySeconds`.

@@ -51,7 +51,7 @@ function summarize({ id, demand, instances }: AppOrPod): string {
     const running = newest.filter(({ state }) => state === "running").length;
     const old = instances.filter(({ isNewest, state }) => !isNewest && state === "running").length;
     const unready = running - newest.filter(isReady).length;
-    if (demand.instances === 0) return `${id} runs no instance, and none is declared.`;
+    if (demand.instances === 0) return `${id} runs no instances, as declared.`;
     const health = unready === 0 ? "" : `, ${unready} of them not healthy`;
     const older = old === 0 ? "" : `, and ${formatCount(old, "instance")} of an older version`;
     return `${id} runs ${running} of ${formatCount(demand.instances, "instance")}${health}${older}.`;
@@ -76,11 +76,11 @@ function explainDeployment({ id, deployments, instances, cannotUpdate }: AppOrPo
             return [
                 {
                     code: "update",
-                    text: `${at}, and will not go on: \`upgradeStrategy\` allows no additional instance, and Marathon 1.11 stops no old one of an app with health checks.`,
+                    text: `${at}, and is stuck: \`upgradeStrategy\` allows no additional instance, and Marathon 1.11 does not stop an old instance first if the app has health checks.`,
                     fix: "set `maximumOverCapacity` to 1, or `minimumHealthCapacity` to 0",
                 },
             ];
-        return [{ code: "deployment", text: `${at}.`, fix: "wait for its end" }];
+        return [{ code: "deployment", text: `${at}.`, fix: "wait for the deployment to finish" }];
     });
 }
 

@@ -31,14 +31,14 @@ function explainExclusion({ kind, detail }: Exclusion, hostnames: readonly strin
             return {
                 code: "maintenance",
                 text: `${names} ${are} in a maintenance window.`,
-                fix: "wait for its end, or change `maintenance` in the stack file",
+                fix: "wait for the window to end, or change `maintenance` in the stack file",
             };
         case "unavailable":
             return { code: "agent", text: `${names} ${are} ${detail}.`, fix: unavailableFixes[detail] };
         case "gpuAgent":
             return {
                 code: "gpus",
-                text: `${names} ${have} GPUs, which Marathon keeps for apps that ask for some.`,
+                text: `${names} ${have} GPUs, which Marathon keeps for apps that request GPUs.`,
                 fix: 'give the app the label `GPU_SCHEDULING_BEHAVIOR: "unrestricted"`; `marathon.features` must have `gpu_resources`',
             };
         case "reservation":

@@ -34,7 +34,7 @@ function findMaintenance(hostname: string, { maintenance }: MesosState, nowMs: n
         .map(({ isDown, startMs, endMs }) => ({
             code: "maintenance",
             text: isDown
-                ? `Mesos has ${hostname} down for maintenance, and turns its agent away.`
+                ? `Mesos has marked ${hostname} as down for maintenance, and does not let its agent register.`
                 : `${hostname} is in a maintenance window since ${formatMoment(startMs)}${endMs === Infinity ? "" : `, until ${formatMoment(endMs)}`}. Marathon starts nothing there.`,
             fix: "end the window: remove it from `maintenance` in the stack file and run `up`",
         }));

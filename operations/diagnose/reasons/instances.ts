@@ -78,7 +78,7 @@ export const explainLostVolumes = (instances: readonly Instance[], dataName: str
     explainGroup(instances, {
         code: "volumeLost",
         verbs: ["waits", "wait"],
-        rest: "for persistent volumes that went with the former agent: the host has a new agent, without them",
+        rest: "for persistent volumes that were lost with the former agent: the host's new agent does not have them",
         evidence: instances
             .filter(({ missingMounts }) => missingMounts === undefined)
             .map(

@@ -52,7 +52,7 @@ function explainUnstartedRun(
     const unstarted = {
         code: "failure",
         text: `The last run never started, so it has no output. It waited for an agent from ${created} until ${ended}.`,
-        fix: "if other work held the room, let that work give way; see docs/sharing.md",
+        fix: "if other work was using the resources, let that work give way; see docs/sharing.md",
     };
     return [unstarted, ...(isActive ? [] : explainWaiting(next, mesos, nowMs).filter(({ code }) => code !== "offers"))];
 }
@@ -68,7 +68,7 @@ function explainFailedRun(facts: JobFacts, mesos: MesosState | undefined, nowMs:
         {
             code: "failure",
             text: `The last run failed at ${formatMoment(run.finishedAt)}.`,
-            evidence: run.tasks?.map((task) => `task ${task}; the masters no longer know how it ended`),
+            evidence: run.tasks?.map((task) => `task ${task}; the masters no longer have its final status`),
             fix: `\`pulumi-mesos logs ${job.id} --stderr\` shows its output, if its agent still has it`,
         },
     ];
@@ -93,7 +93,7 @@ function explainActiveRun(run: JobRun, facts: JobFacts, mesos: MesosState | unde
         return [
             {
                 code: "unreachable",
-                text: `The agent of the run of ${since} does not answer.`,
+                text: `The run of ${since} is on an agent that does not answer.`,
                 fix: adviseCancel(job, id),
             },
         ];
@@ -107,7 +107,7 @@ function explainActiveRun(run: JobRun, facts: JobFacts, mesos: MesosState | unde
         return [
             {
                 code: "unreachable",
-                text: `The run of ${since} has not started, although agents have room. It was probably sent to one that was down.`,
+                text: `The run of ${since} has not started, although agents have room. It was probably sent to an agent that was down.`,
                 fix: adviseCancel(job, id),
             },
         ];

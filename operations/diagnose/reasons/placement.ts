@@ -57,7 +57,7 @@ function explainWithoutAgents({ queue }: Waiting, waiting: string, mesos: MesosS
         return {
             code: "refusals",
             text: `${waiting}. Marathon refused the last offers because of ${joinWords(refusals)}.`,
-            fix: "change what the instances ask for, or the agents",
+            fix: "change the instances' requirements, or change the agents to meet them",
         };
     if (mesos === undefined)
         return { code: "offers", text: `${waiting} for an offer.`, fix: "check the masters: they could not be read" };

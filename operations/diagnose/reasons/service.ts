@@ -16,7 +16,7 @@ const isCrashing = ({ active, restarts, ageSec = Infinity }: UnitState): boolean
 const DAMAGED_DATA = /Unable to load database on disk/;
 
 const repairFix = (host: string): string =>
-    `its data is damaged. If the other members have a quorum, put the data of ${host} aside, so that it copies theirs: docs/runbooks/masters.md#repair-a-zookeeper-member`;
+    `its data is damaged. If the other members have a quorum, move the data on ${host} aside, so that this member copies the data from the others: docs/runbooks/masters.md#repair-a-zookeeper-member`;
 
 function describeUnit(unit: UnitState): string {
     const { name, active, since, restarts } = unit;
@@ -91,7 +91,7 @@ export function explainDocker(host: string, { state, trouble = "" }: ServiceStat
     if (state === "unknown")
         return { code: "service", text: `The state of Docker on ${host} is unknown.`, evidence: [trouble] };
     const { units, log } = report !== undefined && "units" in report ? report : { units: [], log: [] };
-    const text = `Docker on ${host} is down, so the agent's Docker tasks fail. While it runs other tasks, it goes on offering its resources.`;
+    const text = `Docker on ${host} is down, so the agent's Docker tasks fail. As long as the agent runs other tasks, its resources are still offered.`;
     return {
         code: "service",
         text: [text, ...units.map(describeUnit)].join(" "),

@@ -104,7 +104,7 @@ export function explainShortage(demand: Demand, waiting: string, agents: readonl
             code: "ports",
             text: `${waiting} for host port ${joinWords(demand.hostPorts.map(String))}, which is free on no agent.`,
             evidence,
-            fix: "let Marathon choose the port, run fewer instances, or end what uses the port",
+            fix: "let Marathon choose the port, run fewer instances, or stop the task that uses the port",
         };
     const needs = resourceKinds.filter(({ key }) => demand[key] > 0).map(({ key, format }) => format(demand[key]));
     return {

@@ -78,7 +78,7 @@ const messagePatterns: readonly (readonly [RegExp, Cause])[] = [
     [
         /Failed to get user information|No such user|not authorized to (launch|run)/i,
         {
-            text: "it may not run as its user",
+            text: "it cannot run as the configured user",
             fix: "create the user on the agents, or add it to `frameworks.NAME.users`",
         },
     ],

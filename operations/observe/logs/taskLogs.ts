@@ -60,7 +60,7 @@ export class TaskLogs {
     /** What to do about the unread tasks. */
     public get fix(): string | undefined {
         if ([...this.followed.values()].some(({ failure, isForbidden }) => failure !== undefined && isForbidden))
-            return "run the task as a user in the reader's `sandboxes`, or add its user to them in the site's stack (docs/teams.md)";
+            return "run the task as a user that is listed in the reader's `sandboxes`, or add the task's user to that list in the site's stack (docs/teams.md)";
         const host = this.unread.find((task) => task.host !== "")?.host;
         return host === undefined ? undefined : `\`pulumi-mesos why ${host}\` shows the state of the host`;
     }

@@ -54,7 +54,7 @@ export const formerHostProblems = (hosts: readonly FormerHost[] = []): Problem[]
             code: "former",
             text: isAbandoned
                 ? `the former ${host} at ${address} was given up in a restore, but runs ${formatNames(services)} again`
-                : `${host} has returned with ${formatNames(services)}, which the site has given up there`,
-            fix: isAbandoned ? "switch it off" : "run up to remove that",
+                : `${host} is back and still has ${formatNames(services)}, which the site no longer declares on that host`,
+            fix: isAbandoned ? "switch it off" : "run up to remove these services",
             hosts: [host],
         }));

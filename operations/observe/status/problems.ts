@@ -162,7 +162,7 @@ function loginProblems(status: Findings): Problem[] {
             const hosts = group.map(({ host }) => host.name);
             return {
                 code: "login",
-                text: `nobody can log in through ${formatNames(hosts)}${formatReason(trouble)}`,
+                text: `logins are failing on ${formatNames(hosts)}${formatReason(trouble)}`,
                 hosts,
             };
         },

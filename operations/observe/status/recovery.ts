@@ -17,7 +17,7 @@ export async function readRecovery({ agents, awaited }: AgentList, leader: Maste
     const wait = (flags?.["agent_reregister_timeout"] ?? "10mins").replace("mins", " minutes");
     const outcome =
         percent > limit
-            ? `which will exit instead of giving it up: ${Math.ceil(percent)} % of the agents are missing, and the limit is ${limit} %. Set masters.recoveryAgentRemovalLimitPercent: 100 and run up`
+            ? `which will exit instead of marking the agent unreachable: ${Math.ceil(percent)} % of the agents are missing, and the limit is ${limit} %. Set masters.recoveryAgentRemovalLimitPercent: 100 and run up`
             : `so its tasks are replaced only ${wait} after the election`;
     return {
         hostnames: new Set(awaited.map(({ hostname }) => hostname)),

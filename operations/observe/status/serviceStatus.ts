@@ -207,7 +207,7 @@ async function readKind(specs: readonly [HostSpec, ...HostSpec[]]): Promise<[Hos
         (spec) => readService(spec, explain),
         ({ reach }) => reach === undefined,
     );
-    const trouble = `not asked, because a sample of ${found.size} could not be reached`;
+    const trouble = `not checked, because none of the ${found.size} sampled hosts could be reached`;
     return specs.map((spec) => [spec, found.get(spec) ?? { what, state: "unknown", trouble, reach: "blocked" }]);
 }
 

@@ -30,7 +30,7 @@ function pickTask(query: string, matches: readonly SiteTask[]): Subject | undefi
     const ids = [...new Set(matches.map(({ id }) => id))];
     if (ids.length > 1) {
         const more = ids.length > 5 ? ` and ${ids.length - 5} more` : "";
-        throw new UsageError(`"${query}" can be the tasks ${ids.slice(0, 5).join(", ")}${more}: give the whole id`);
+        throw new UsageError(`"${query}" matches the tasks ${ids.slice(0, 5).join(", ")}${more}: give the whole id`);
     }
     return ids[0] === undefined ? undefined : { kind: "task", name: ids[0] };
 }

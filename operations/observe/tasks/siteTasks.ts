@@ -136,7 +136,7 @@ export class TaskReader {
             const found = await this.askAgents([...this.declared.values()]);
             if (!found.isAnswered)
                 throw new UnreachableError(
-                    `${firstLine(error)}, and no agent answers\n  fix: \`pulumi-mesos status\` shows whether the site or the way to it is down`,
+                    `${firstLine(error)}, and no agent answers\n  fix: \`pulumi-mesos status\` shows whether the site is down or cannot be reached from here`,
                 );
             return { ...found, warnings: [`${firstLine(error)}; the agents were asked instead`, ...found.warnings] };
         }

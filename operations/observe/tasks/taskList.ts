@@ -171,7 +171,7 @@ export async function readTaskList(servers: SiteServers, { name, kind, all }: Ta
         notes: [
             ...(hidden === 0 ? [] : [`Ended tasks that are not shown: ${hidden}.`]),
             ...(measurements === undefined
-                ? [`Use is measured on at most ${MAX_MEASURED_AGENTS} agents: name an app, a job or a host.`]
+                ? [`Resource usage is measured on at most ${MAX_MEASURED_AGENTS} agents: name an app, a job or a host.`]
                 : []),
         ],
     };

@@ -42,7 +42,7 @@ export const listRoleCells = ({ shares, at }: SharesAt): string[][] =>
 export const listShareNotes = ({ shares }: SharesAt): string[] =>
     shares === undefined || shares.unread.length === 0
         ? []
-        : [`What waits in ${joinWords(shares.unread)} is not known.`];
+        : [`The waiting work in ${joinWords(shares.unread)} could not be read.`];
 
 export function renderRoles(status: SharesAt): Html {
     const rows = listRoleCells(status).map(

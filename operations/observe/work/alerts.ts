@@ -29,7 +29,7 @@ function describeRule(same: readonly [Rule, ...Rule[]]): WorkState {
     const broken = same.find(({ health }) => health === "err");
     if (broken !== undefined) {
         const cause = {
-            text: "Prometheus cannot evaluate it, so it would not notice its condition.",
+            text: "Prometheus cannot evaluate the rule, so it cannot detect the condition of this alert.",
             evidence: [broken.query, broken.lastError].filter((line) => line !== undefined),
             fix: "try the expression on Prometheus' page; if the rule is the site's own, correct it in `monitoring.rules`",
         };

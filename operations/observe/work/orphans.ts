@@ -21,7 +21,7 @@ export function describeOrphans({ id, name, successorId, taskIds, volumes }: Orp
         text: `No scheduler is connected as the framework ${id}.`,
         evidence: [...volumes.map(formatVolume), ...taskIds.slice(0, SHOWN_TASKS)],
         fix: isAbandoned
-            ? `if the masters have lost their data, \`restore\` brings the framework back; otherwise \`restore discard ${id}\` removes what it has left (${RUNBOOK})`
+            ? `if the masters have lost their data, \`restore\` brings the framework back; otherwise \`restore discard ${id}\` removes its remaining tasks and volumes (${RUNBOOK})`
             : "start its scheduler",
     };
     const text = `no scheduler for ${contents} of ${name ?? "a Marathon"}${successor}${isAbandoned ? `; see ${RUNBOOK}` : ""}`;

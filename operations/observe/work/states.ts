@@ -49,7 +49,7 @@ export function explainLostRuns(job: LiveJob, lostRuns: LostRuns): WorkCause[] {
         const host = lostRuns.get(id);
         if (host === undefined) return [];
         return {
-            text: `The run of ${formatMoment(createdAt)} is on ${host === "" ? "an agent that" : `${host}, whose agent`} does not answer. Metronome waits for it without a limit.`,
+            text: `The run of ${formatMoment(createdAt)} is on ${host === "" ? "an agent that" : `${host}, whose agent`} does not answer. Metronome waits for the run indefinitely.`,
             fix: adviseCancel(job, id),
         };
     });

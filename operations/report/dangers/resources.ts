@@ -106,7 +106,7 @@ function describeUnrotated(steps: Changes["preview"]["steps"], secrets: Changes[
             : []),
         "the secrets in the stack's configuration",
     ];
-    const text = `these stay valid: ${kept.join(", ")}, and the stack's passphrase, which also opens the new ones; see docs/runbooks/leaver.md`;
+    const text = `these stay valid: ${kept.join(", ")}, and the stack's passphrase, which also decrypts the new secrets; see docs/runbooks/leaver.md`;
     return [{ kind: "secrets", text }];
 }
 

@@ -49,7 +49,7 @@ export function selectDataSets(
     const consents = [name, ...sets.flatMap(({ hosts }) => hosts.map((host) => `${name ?? ""}@${host}`))];
     if (replace !== undefined && !consents.includes(replace))
         throw new UsageError(
-            `with --data, --replace must repeat its name: ${consents.slice(0, 2).join(", or for one host ")}`,
+            `with --data, --replace must repeat the name of the data: ${consents.slice(0, 2).join(", or for one host ")}`,
         );
     return sets;
 }

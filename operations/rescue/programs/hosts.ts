@@ -100,7 +100,7 @@ export async function surveyPrograms(
                     String(await callHost({ host, connection }, "describe", programs)),
                 ) as ProgramState[];
         } catch (error) {
-            progress.log(`warning: a host's programs are not known: ${firstLine(error)}`);
+            progress.log(`warning: the programs on a host could not be listed: ${firstLine(error)}`);
         }
         if (isAsked(host) && ++done % HOSTS_PER_LOG_LINE === 0)
             progress.log(`programs: asked ${done} of ${total} hosts`);

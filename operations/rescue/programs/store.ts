@@ -34,7 +34,7 @@ export async function readEncryptedProgram(store: BackupStore, folder: string): 
 export async function readProgram(store: BackupStore, kept: KeptProgram, identityFile: string): Promise<Buffer> {
     const file = await decryptWith(identityFile, await readEncryptedProgram(store, kept.folder), kept.folder);
     if (sha256(file) === kept.sha256) return file;
-    throw explainDamage(store, kept.folder, "it has another program");
+    throw explainDamage(store, kept.folder, "it contains a different program");
 }
 
 /** Stores a program unless it is there, and reads it back. */

@@ -116,7 +116,7 @@ function decideDeclared(subject: Subject, declared: WorkItem, evidence: Evidence
     const action = { source: "repository", definition } as const;
     if (!fitsVolumes(definition, found)) {
         const fix = "declare its volumes as they are on the agents";
-        return { action, summary: "declared with other volumes than it has", fix };
+        return { action, summary: "its declared volumes differ from those on the agents", fix };
     }
     if (!isKnown) return { action, summary: "declared, but neither in the backup nor on any agent; it is created" };
     const history = `${stored === undefined ? "new" : "changed"} since the backup`;
@@ -200,7 +200,7 @@ function findUndeployed(subject: Subject, action: AppAction, evidence: Evidence)
         return [{ text: `${text}; the final \`up\` applies that change` }];
     return [
         {
-            text: `${text}; it has the version of the backup, which would start on newer data`,
+            text: `${text}; the repository has the same version as the backup, and that version would start on newer data`,
             fix: "check out the commit that was deployed last; to go back to the old version, run up after the restore",
         },
     ];

@@ -69,7 +69,7 @@ async function readFormerState(
     // The backups that hosts make have no state, and a restore works without one.
     const opened = await lookUp(askTwice(() => openParts(["pulumi"], copyId)));
     if (opened.kind === "unknown")
-        progress.log(`warning: what the stack had deployed at the time of the backup is not known: ${opened.reason}`);
+        progress.log(`warning: the stack's state at the time of the backup cannot be read: ${opened.reason}`);
     const backup = opened.kind === "known" ? opened.value : undefined;
     if (backup?.pulumi === undefined) return { resources: [], isComplete: false };
     return { resources: parseOwnState(site, backup.pulumi.state), isComplete: backup.sources.get("pulumi") === copyId };
@@ -153,7 +153,7 @@ export function refuseLosses({ plan }: RescueSite, differences: readonly Differe
     if (losses.length === 0 || confirms(plan, "rollback", "backup")) return;
     throw new UserError(
         [
-            `the restore would destroy what is newer than the backup; ${situation}`,
+            `the restore would destroy work or data that is newer than the backup; ${situation}`,
             ...losses,
             `  to accept the loss, ${adviseConsent(plan.cluster, "rollback", "backup")}`,
         ].join("\n"),

@@ -43,7 +43,7 @@ export function findUnrecorded(plan: SitePlan, resources: readonly StateResource
         )
         .map(
             ({ title }) =>
-                `Pulumi's state does not know ${title}\n  fix: restore with the stack file from before it was added, then add it again and run up`,
+                `Pulumi's state has no record of ${title}\n  fix: restore with the stack file from before it was added, then add it again and run up`,
         );
 }
 

@@ -149,7 +149,7 @@ export class DataRestore {
             const { host, path, hasData, isKnown } = place;
             const doubt = `NOT restored, because ${path} on ${host} has files; to replace them: restore --data ${name} --replace ${name}@${host}`;
             if (!hasData || mayReplace(this.request, host)) open.push(place);
-            else this.note(store, isKnown ? `left alone on ${host}, which has it` : doubt);
+            else this.note(store, isKnown ? `left alone on ${host}, which already has the data` : doubt);
         }
         if (open.length === 0) return undefined;
         const [all, latest] = [await store.listSnapshots(), await this.listLatest(store)];
@@ -238,7 +238,7 @@ export class DataRestore {
         if (definition === undefined) {
             this.note(
                 store,
-                `NOT restored, because ${app} is not ${this.context.site.site.rehearsal ? "named" : "declared"}`,
+                `NOT restored, because ${app} is not ${this.context.site.site.rehearsal ? "named in --rehearse" : "declared"}`,
             );
             return undefined;
         }
@@ -295,7 +295,8 @@ export class DataRestore {
         const { site, stack, progress } = this.context;
         await this.restoreDirectories();
         const agents = selectTargets(site, this.services.targets, await this.listEmptyAgents());
-        if (agents.length > 0) await progress.runStep("agents of the data", () => stack.repairResources(agents));
+        if (agents.length > 0)
+            await progress.runStep("agents that receive the data", () => stack.repairResources(agents));
         await this.restoreVolumes();
         if (agents.length === 0) this.requireTransfers();
     }

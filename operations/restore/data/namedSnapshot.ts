@@ -20,7 +20,7 @@ function formatFix({ set, hosts }: HostData, { name, replace }: DataRequest, hol
     if (name === undefined) return `run it without --at, and then with --data ${set.name} ${consent}`;
     if (holder === undefined && replace !== undefined && set.source.kind === "volumes")
         return "choose a snapshot of a volume that is being replaced, from pulumi-mesos backup list";
-    const target = holder === undefined ? "the host that is to get it" : "the host that has this data";
+    const target = holder === undefined ? "the host that will receive the snapshot" : "the host that has this data";
     return `to move existing data aside on ${target}, ${replace === undefined ? "add" : "use"} ${consent}`;
 }
 

@@ -58,7 +58,7 @@ export const claimStore: Phase = (run) => {
     const claims = listHostClaims(site, run.get("services").silentHosts);
     if (claims.length === 0 || site.site.rehearsal !== undefined) return undefined;
     return {
-        intent: "shut former hosts out of the backups",
+        intent: "stop former hosts from writing backups",
         apply: () => progress.runStep("store claimed", () => leaveClaims(run.context, claims)),
     };
 };
@@ -67,7 +67,7 @@ export const removeMarks: Phase = ({ context: { site, progress }, problems }) =>
     if (problems.length > 0) return undefined;
     const members = Object.values(site.members).flat();
     const warn = (error: unknown): void =>
-        progress.log(`warning: a host still has the mark of this restore: ${firstLine(error)}`);
+        progress.log(`warning: a host still records this restore as unfinished: ${firstLine(error)}`);
     return {
         intent: "record on the hosts that the restore has finished",
         apply: () => Promise.all(members.map((member) => askTwice(() => finishRestore(member)).catch(warn))),

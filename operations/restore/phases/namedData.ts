@@ -36,7 +36,7 @@ export const releaseMarathon: Phase = (run) => {
     if (!isHeld) return undefined;
     const servers = reachable.filter(({ spec }) => spec.service.kind === "marathon");
     return {
-        intent: "release Marathon, which an interrupted run has left held",
+        intent: "release Marathon, which an interrupted run has left on hold",
         apply: () => controlHolds(servers, "release"),
     };
 };

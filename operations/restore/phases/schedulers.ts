@@ -60,7 +60,7 @@ export const endReplacedFrameworks = whileHeld(
 );
 
 export const forgetOriginalSite = whileHeld(
-    "remove what the rehearsal must not run from the schedulers' state",
+    "clear the schedulers' state of work that the rehearsal must not run",
     (run) => forgetOriginal(run.context),
     (run) => run.context.site.site.rehearsal !== undefined,
 );
@@ -81,7 +81,7 @@ export const startDetached = whileHeld("start the schedulers, detached from Meso
 });
 
 export const updateState = whileHeld(
-    "update the schedulers' state to the tasks that run",
+    "update the schedulers' state to match the running tasks",
     async (run) => {
         for (const framework of run.get("frameworks"))
             await run.context.progress.runStep(`state of ${framework.title} updated`, () =>

@@ -14,7 +14,8 @@ import { hasCopies, needsHolds, type RestorePlan } from "../restorePlan";
 import type { RescueContext } from "../../rescue/site";
 import type { Phase, RestoreRun } from "./phase";
 
-const HELD_NOTE = "Tasks keep running, but the schedulers stay away from Mesos until you run this restore again.";
+const HELD_NOTE =
+    "Tasks keep running, but the schedulers stay disconnected from Mesos until you run this restore again.";
 
 const selectKind = (run: RestoreRun, kind: string): string[] =>
     run
@@ -91,7 +92,9 @@ export const startZooKeeper: Phase = (run) => {
                     "owners in ZooKeeper",
                     () => reclaimPaths(site, stack),
                     (paths) =>
-                        paths.length === 0 ? "unchanged" : `given to the current passwords: ${paths.join(", ")}`,
+                        paths.length === 0
+                            ? "unchanged"
+                            : `access granted to the current passwords: ${paths.join(", ")}`,
                 );
             if (run.get("plan").parts.get("zookeeper")?.copyId !== undefined) await markIncomplete(site, stack);
         },

@@ -50,9 +50,11 @@ export function announceMove({ site, progress }: RescueContext, stateText: strin
     for (const { name, isIntended } of projects) {
         if (!isIntended && !confirms(site.plan, "forget", name))
             throw new UserError(
-                `nothing was changed: the project ${name} is declared as before, but the credentials lead to another one\n  fix: check clouds.yaml and the variables OS_*; to give up the old project, ${adviseConsent(cluster, "forget", name)}`,
+                `nothing was changed: the project ${name} is declared as before, but the credentials are for a different project\n  fix: check clouds.yaml and the variables OS_*; to give up the old project, ${adviseConsent(cluster, "forget", name)}`,
             );
-        progress.log(`project ${name}: the site leaves it; its resources are forgotten, not deleted`);
+        progress.log(
+            `project ${name}: no longer used by the site; its resources are removed from the state, but not deleted`,
+        );
     }
     if (hosts.length === 0) return;
     const names = hosts.map(({ name, addresses }) => `${name} at ${addresses[0] ?? ""}`).sort();

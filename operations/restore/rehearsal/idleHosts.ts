@@ -19,7 +19,7 @@ import { listRecordedHosts } from "../place/move";
 export async function requireIdleHosts(
     plan: SitePlan,
     isOwn: (spec: HostSpec) => boolean = () => false,
-    advise: (host: string) => string = () => "use an empty one",
+    advise: (host: string) => string = () => "use an empty host",
 ): Promise<void> {
     const machines = new Set(plan.instances.map(({ host }) => host));
     const specs = listServices(plan).filter(
@@ -62,7 +62,8 @@ export async function admitNewHosts(location: StackLocation, stack: Pick<PulumiS
         await requireIdleHosts(
             result.plan,
             ({ host, connection }) => known.has(connection.address) || readVariableConsents().includes(consent(host)),
-            (host) => `use an empty one; if it is the copy's own, run with ${CONSENT_VARIABLE}=${consent(host)}`,
+            (host) =>
+                `use an empty host; if this host already belongs to the rehearsal's copy, run with ${CONSENT_VARIABLE}=${consent(host)}`,
         );
     }
 }
