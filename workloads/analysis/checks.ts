@@ -112,7 +112,7 @@ function checkGuarantees(site: SiteConfig, report: Report): void {
             report.addWarning(
                 "ANALYSIS_GUARANTEE",
                 formatPath(["quotas", parent, "guarantees"]),
-                "Mesos holds these resources back, but does not offer them to the analysts' roles below this one",
+                "Mesos sets these resources aside for this role, but does not offer them to the analysts' roles below it",
                 {
                     value: guarantees,
                     fix: `reserve a pool with \`defaultRole: ${parent}\`, or give users top-level roles`,
@@ -135,11 +135,16 @@ function checkVariables({ software, users }: AnalysisConfig, report: Report): vo
 /** Checks `workloads.analysis`. */
 function checkDomain({ pages }: SiteConfig, { domain }: AnalysisConfig, report: Report): void {
     if (pages?.domain !== undefined && isWithinDomain(domain, pages.domain))
-        report.addError("PAGES_DOMAIN", "workloads.analysis.domain", "notebooks there would get people's logins", {
-            value: domain,
-            allowed: `a domain outside ${pages.domain}`,
-            fix: "choose another one here, or in `pages.domain`",
-        });
+        report.addError(
+            "PAGES_DOMAIN",
+            "workloads.analysis.domain",
+            "notebooks in this domain would receive users' logins to the site's pages",
+            {
+                value: domain,
+                allowed: `a domain outside ${pages.domain}`,
+                fix: "choose another domain here, or in `pages.domain`",
+            },
+        );
 }
 
 export function checkAnalysis(input: CheckInput, report: Report): void {

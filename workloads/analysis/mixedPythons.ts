@@ -31,7 +31,9 @@ export function checkMixedPythons(_site: SiteConfig, { pools }: SitePlan, softwa
             "PYTHON_MIXED",
             "workloads.analysis",
             `notebooks and their workers need the same Python, but the systems provide ${versions.join("; ")}`,
-            { fix: "keep `pools` and the users' hosts to one system, or name one Python for all in `software`" },
+            {
+                fix: "use the same operating system on `pools` and the users' hosts, or name one Python for all of them in `software`",
+            },
         ),
     ];
 }

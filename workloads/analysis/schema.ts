@@ -28,7 +28,11 @@ const userSchema = z.strictObject({
         .optional()
         .describe("Role of the workers in `weights`. A top-level role can have its own quota. Default: `ROLE/NAME`."),
     maxWorkers: z.int().min(1).optional().describe("Replaces the common `maxWorkers`."),
-    notebook: z.strictObject(sizeFields).partial().optional().describe("Differences from the common `notebook`."),
+    notebook: z
+        .strictObject(sizeFields)
+        .partial()
+        .optional()
+        .describe("This user's overrides of the common `notebook`."),
     software: softwareSchema.optional().describe("Replaces the common `software`."),
 });
 
@@ -65,9 +69,13 @@ const ownFields = {
     idleSec: durationSec("Time after which an adaptive cluster returns a worker that it does not need", 60),
     shareSec: durationSec("Time that a user waits for workers before users with larger shares must make room", 10),
     retireSec: durationSec("Time limit for a worker to hand its results to others before it is killed", 60),
-    leaseSec: durationSec("Time after which the workers of a kernel that hangs or is cut off are ended", 300, {
-        minimumSec: 15,
-    }),
+    leaseSec: durationSec(
+        "Time after which a kernel's workers are stopped if the kernel hangs or is unreachable",
+        300,
+        {
+            minimumSec: 15,
+        },
+    ),
 };
 
 const analysisSchema = z

@@ -23,7 +23,7 @@ export const analysisTraits: WorkloadTraits = {
             findFault: (value) =>
                 /^([!-~]{24,})?$/.test(value)
                     ? undefined
-                    : "has fewer than 24 characters, spaces, or characters outside ASCII",
+                    : "has fewer than 24 characters, or contains spaces or characters outside ASCII",
         },
     ],
 };

@@ -13,7 +13,7 @@ const NEW_PASSWORD: ChangedDefault = {
     path: ["secrets", "generations", passwordSecret],
     keep: 1,
     safe: 2,
-    harm: "leave the build store a password that every task of `nobody` could read",
+    harm: "leave the build store with a password that every task of the user `nobody` could read",
 };
 
 export function findSharedStore(upgrade: Upgrade): ChangedDefault[] {

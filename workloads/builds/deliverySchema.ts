@@ -12,7 +12,7 @@ const deliverySchema = z
         readers: networksSchema
             .optional()
             .describe(
-                "Networks that may read its files, if they are private or this is set. Default: the `readers` of the builds.",
+                "Networks that may read the delivery's files. Access is restricted only if the files are private or this field is set. Default: the `readers` of the builds.",
             ),
         user: z
             .string()

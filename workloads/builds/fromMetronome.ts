@@ -27,7 +27,7 @@ export const keepMetronomeUsers = (site: SiteConfig, resources: readonly Recorde
 export function describeMove(site: SiteConfig, resources: readonly RecordedResource[]): Issue[] {
     const { builds } = site.workloads;
     if (builds === undefined || !launchesBuilds(site) || listBuildJobs(resources).length === 0) return [];
-    const message = `the store takes over the builds from Metronome, in the role ${roleOf(site, builds)}; Metronome finishes the runs that it has`;
+    const message = `the store takes over the builds from Metronome, in the role ${roleOf(site, builds)}; Metronome finishes its current runs`;
     const fix = "run up once more afterwards: until then, Metronome may still start tasks as the users of builds";
     return [makeIssue("BUILDS_MOVE", "workloads.builds", message, { fix })];
 }

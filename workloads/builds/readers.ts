@@ -110,7 +110,7 @@ function explainObjection(objection: Objection): WorkCause {
     return {
         text: `The validation ${validation} ${findingOf(objection)} run ${run} (${version}).${report}`,
         evidence: verdict.text?.split("\n"),
-        fix: `if the run is good, \`pulumi-mesos build ${build} --accept ${tag}\`; otherwise \`--withdraw ${tag}\``,
+        fix: `if the run is good, use \`pulumi-mesos build ${build} --accept ${tag}\`; otherwise use \`--withdraw ${tag}\``,
     };
 }
 
@@ -265,8 +265,8 @@ function describeStore({ troubles, freeMiB, chain }: StoreReport, { url }: WorkS
     const known = withTroubles(troubles, url, { state: "ok", text: `${freeMiB ?? "?"} MiB free` });
     if (chain?.hold === undefined) return known;
     const cause = {
-        text: "It may lack runs and decisions. It goes on by itself once ZooKeeper and its deliveries answer, unless ZooKeeper has lost them too.",
-        fix: "bring back what does not answer; or else repeat the withdrawals since the backup, and run `pulumi-mesos build RELEASE --resume`",
+        text: "The store may be missing runs and decisions. Releases resume automatically once ZooKeeper and the deliveries respond, unless ZooKeeper has lost those records too.",
+        fix: "bring ZooKeeper and the deliveries back up; or else repeat the withdrawals made since the backup, and run `pulumi-mesos build RELEASE --resume`",
     };
     return { ...known, causes: [...(known.causes ?? []), cause] };
 }

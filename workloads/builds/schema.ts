@@ -117,7 +117,7 @@ const releaseSchema = z
             .array(z.string().min(1))
             .optional()
             .describe(
-                "Validations that a run must pass before it becomes `latest` and enters the package repositories. With `[]`, verdicts only inform. Default: all that name the release.",
+                "Validations that a run must pass before it becomes `latest` and enters the package repositories. With `[]`, verdicts are only informational. Default: all that name the release.",
             ),
         ...releaseFields,
     })
@@ -147,13 +147,13 @@ const checkSchema = releaseSchema
 const buildsSchema = z
     .strictObject({
         user: nonEmptyText(
-            "System user of the builds. The pools must create one that you name. Default: `mesos-build`; `nobody` with `taskUsers: shared`.",
+            "System user of the builds. If you name a user, the pools must create it. Default: `mesos-build`; `nobody` with `taskUsers: shared`.",
         )
             .default("nobody")
             // `withBuildUsers` replaces it, so editors and the reference must not show it.
             .meta({ default: undefined }),
         principal: nonEmptyText(
-            "Principal with which the store launches builds, in its first role. Unless `frameworks` declares it, it has the role `builds`. Default: `builds`.",
+            "Principal with which the store launches builds, in its first role. A principal that `frameworks` does not declare has the role `builds`. Default: `builds`.",
         ).optional(),
         store: storeSchema,
         mirror: mirrorSchema,

@@ -24,7 +24,7 @@ export function reportBuilds(site: SiteConfig, plan: WorkloadsPlan): ReportedWor
                 ...store,
                 kind: "build",
                 name: buildName(release, builder),
-                runFix: `\`pulumi-mesos build ${buildName(release, builder)}\` starts it, and with --stop it stops its runs`,
+                runFix: `\`pulumi-mesos build ${buildName(release, builder)}\` starts the build; add --stop to stop its runs`,
                 facts: { hasQa: qa !== undefined, job: buildJobId(release, builder) },
             }),
         ),

@@ -21,13 +21,14 @@ export const buildsTraits: WorkloadTraits = {
             mayBeAbsent: true,
             isOneLine: true,
             renewal:
-                "the store refuses the old token at once; give scripts that start builds the new one from the stack's outputs",
+                "the store refuses the old token at once; copy the new token from the stack's outputs to the scripts that start builds",
         },
         {
             name: /^builds-zookeeper$/,
             mayBeAbsent: true,
             isOneLine: true,
-            renewal: "the store gets the new one without a restart, and confirms no decision for some seconds",
+            renewal:
+                "the store picks up the new secret without a restart, but cannot confirm decisions for a few seconds",
         },
         {
             name: /^builds-signing-key$/,
@@ -43,7 +44,7 @@ export const buildsTraits: WorkloadTraits = {
             mayBeAbsent: true,
             isOneLine: true,
             renewal:
-                "the store refuses the old token at once; give the release managers the new one from the stack's outputs",
+                "the store refuses the old token at once; give the release managers the new token from the stack's outputs",
         },
     ],
 };

@@ -102,7 +102,7 @@ function checkImages(site: SiteConfig, report: Report): void {
             "if this tag is pushed again, campaigns would mix the results of both images",
             {
                 value: image,
-                fix: `run \`pulumi-mesos pin\`, or write ${image}@sha256:DIGEST; runs that have begun with this tag go on`,
+                fix: `run \`pulumi-mesos pin\`, or write ${image}@sha256:DIGEST; runs that began with this tag will continue`,
             },
         );
     }

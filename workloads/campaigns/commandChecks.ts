@@ -8,7 +8,7 @@ import type { Stage } from "./program/stages";
 
 const ALL_PLACEHOLDERS = [...Object.values(PLACEHOLDERS).flat(), ...RELEASE_PLACEHOLDERS];
 
-const AS_TEXT = "If you mean this text, move it into a script among the `files`";
+const AS_TEXT = "If you mean this text literally, move it into a script among the `files`";
 
 const sortLetters = (word: string): string => word.split("").sort().join("");
 
@@ -71,7 +71,7 @@ export function checkCommand(path: string, { kind, command }: Stage, hasRelease:
                 `write {${name}}, which works inside any quotes. ${AS_TEXT}`,
             );
     for (const word of listSplitWords(command))
-        report.addWarning("CAMPAIGN_BRACES", path, `bash makes several words of ${word}`, {
+        report.addWarning("CAMPAIGN_BRACES", path, `bash expands ${word} into several words`, {
             value: command,
             fix: "put it in quotes, or write the words one by one",
         });

@@ -90,7 +90,7 @@ export function checkUpgrade(site: SiteConfig, resources: readonly RecordedResou
         return makeIssue(
             "CAMPAIGN_UPGRADE",
             formatPath(["workloads", kind, name]),
-            "its workers get another image, environment or volumes together with the upgrade of pulumi-mesos, so an unfinished run would mix results of both",
+            "the image, environment or volumes of its workers change in the same `up` that upgrades pulumi-mesos, so an unfinished run would mix results from old and new workers",
             { fix: "upgrade first, and change workloads.workQueue in a second `up`" },
         );
     });

@@ -35,10 +35,10 @@ export function checkCredentials(site: SiteConfig, { kind, name, config }: Decla
     const refuse = (message: string, fix: string): void =>
         report.addError("CAMPAIGN_CREDENTIALS", formatPath(["workloads", kind, name, "credentials"]), message, { fix });
     if (!workQueue.authentication)
-        refuse("tasks need a password to fetch them", "remove workloads.workQueue.authentication");
+        refuse("tasks need a password to fetch credentials", "remove workloads.workQueue.authentication");
     if (!hasOnlyOwnAgents(site, workQueue) && !("WORKER_AUTHORITIES_FILE" in workQueue.environment))
         refuse(
-            "its tasks could run on agents of other stacks, which lack this site's authority",
+            "its tasks could run on agents of other stacks, which lack this site's certificate authority",
             "name this stack's pools in workloads.workQueue.pools; or put the authority's certificate on all agents, and its path into workloads.workQueue.environment.WORKER_AUTHORITIES_FILE",
         );
 }

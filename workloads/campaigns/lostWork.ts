@@ -64,10 +64,11 @@ function compareWorkers({ workers: before, dir }: Run, { workers: after, follows
         ...(isDeepStrictEqual(before.volumes, after.volumes) ? [] : ["other volumes"]),
     ];
     const cause = `gets workers with ${differences.join(" and ")}`;
-    if (followsRelease) return `${cause}: it validates an open run from the start, and makes its reference again`;
+    if (followsRelease)
+        return `${cause}: an unfinished validation starts over, and its reference results are computed again`;
     const way =
         differences.length === 1 && before.image !== after.image && before.image !== undefined
-            ? `. To finish it first, give its project the image ${before.image} in workQueue.projectWorkers`
+            ? `. To finish the current run first, give the campaign's project the image ${before.image} in workQueue.projectWorkers`
             : "";
     return `${cause}: a finished, paused or cancelled run stays as it is, and any other starts again from the first job; the present results stay in ${dir}${way}`;
 }
@@ -81,7 +82,10 @@ function compareRuns(before: Run, after: Run): string | undefined {
     );
     const isNamed = before.namedRun === undefined && after.namedRun !== undefined;
     if (isNamed && before.otherSettings === after.otherSettings && changed.length === 0 && before.dir === after.dir)
-        return [`${newRun} unless ${after.namedRun} is the run on its page`, compareWorkers(before, after) ?? []]
+        return [
+            `${newRun} unless ${after.namedRun} is the release run shown on the campaign's page`,
+            compareWorkers(before, after) ?? [],
+        ]
             .flat()
             .join(", and ");
     if (before.settings !== after.settings || changed.some((pair) => pair.every((source) => "digest" in source)))

@@ -45,7 +45,7 @@ export function checkMixedVersions(site: SiteConfig, plan: SitePlan, software: H
             });
         if (!isSameSource)
             return warn(
-                `its CCTools comes from ${cctools ?? "the system's packages"}, but its workers are ${worker}, whose version may not fit`,
+                `its CCTools comes from ${cctools ?? "the system's packages"}, but its workers run ${worker}, whose version may be incompatible`,
             );
         return cctools === undefined ? comparePackages(config.host, plan, software).map(warn) : [];
     });

@@ -13,7 +13,7 @@ const openPort = (use: string, preferred: number) =>
         .max(65535)
         .optional()
         .describe(
-            `TCP port ${use}. Default: ${preferred} if it is free on the host, or else another that the campaign then keeps.`,
+            `TCP port ${use}. Default: ${preferred} if it is free on the host, or else another port, which the campaign then keeps.`,
         );
 
 const campaignHostFields = {
@@ -27,7 +27,7 @@ const campaignHostFields = {
         .boolean()
         .optional()
         .describe(
-            "Its workers have a password and a system user that no others have, and its folders and logs are private. Default: true; with `existing` masters, it must be set.",
+            "Gives the campaign's workers a password and a system user of their own, and makes its folders and logs private. Default: true; with `existing` masters, it must be set.",
         ),
     owners: loginGroups("read its logs and results, and control it"),
 };

@@ -103,7 +103,7 @@ export function checkUsedSeeds(site: SiteConfig, resources: readonly RecordedRes
             `the production ${other.name} has used the seeds ${other.first} to ${other.last}, so this one would repeat events of ${other.place}`,
             {
                 value: range.first,
-                fix: `write \`seed: ${free}\`; to repeat them, ${adviseConsent(site.cluster, "seeds", range.name)}`,
+                fix: `write \`seed: ${free}\`; to reuse the seeds, ${adviseConsent(site.cluster, "seeds", range.name)}`,
             },
         );
     });

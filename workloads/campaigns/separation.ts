@@ -10,7 +10,8 @@ import { campaignProjectName, type DeclaredCampaign, hasOwnWorkers, listCampaign
 
 const FIELD = "ownWorkers";
 const GUIDE = "docs/campaigns.md#who-can-work-for-a-campaign";
-const RISK = "whoever has the site's password of Work Queue, as each job has, can take its tasks and credentials";
+const RISK =
+    "anyone with the site's Work Queue password, which every job has, can take the campaign's tasks and credentials";
 
 const pathOf = ({ kind, name }: DeclaredCampaign): string => formatPath(["workloads", kind, name, FIELD]);
 const projectOf = ({ kind, name }: DeclaredCampaign): string => campaignProjectName(kind, name);
@@ -32,7 +33,7 @@ export function findSharedWorkers({ site, resources }: Upgrade): ChangedDefault[
             keep: false,
             safe: true,
             risk: RISK,
-            harm: `repeat its running jobs, and lock out workers that you start by hand until they have its own password (${GUIDE})`,
+            harm: `restart the campaign's running jobs, and lock out workers that you start by hand until they have the campaign's own password (${GUIDE})`,
         }));
 }
 
@@ -57,7 +58,7 @@ export function checkOwnWorkers(site: SiteConfig, campaign: DeclaredCampaign, re
             path,
             `must be set with existing masters: without its own workers, ${RISK}`,
             {
-                fix: `let the masters allow its user, and write \`${FIELD}: true\` (${GUIDE}); or write \`${FIELD}: false\``,
+                fix: `allow the campaign's user on the masters, and write \`${FIELD}: true\` (${GUIDE}); or write \`${FIELD}: false\``,
             },
         );
     const pools = Object.entries(site.pools).filter(
@@ -68,7 +69,7 @@ export function checkOwnWorkers(site: SiteConfig, campaign: DeclaredCampaign, re
             report.addWarning(
                 "CAMPAIGN_WORKERS",
                 formatPath(["pools", name, "switchUser"]),
-                "its tasks run as root, and can read the passwords and credentials of all campaigns",
-                { value: false, fix: "remove it, or leave this pool out of workloads.workQueue.pools" },
+                "the tasks of this pool run as root, and can read the passwords and credentials of all campaigns",
+                { value: false, fix: "remove this setting, or leave this pool out of workloads.workQueue.pools" },
             );
 }

@@ -100,7 +100,7 @@ export function checkStarvation(work: DeclaredWork, report: DefinitionReport): v
             report.warn(
                 "WORK_STARVES",
                 path,
-                `its workers can leave no agent with room for ${summarizeNames(
+                `its workers can fill the agents so that none has room for ${summarizeNames(
                     starved.map((rival) => rival.name),
                     "pieces of work",
                 )}`,

@@ -24,18 +24,18 @@ export const campaignTraits: WorkloadTraits = {
             mayBeAbsent: true,
             isHeldByTasks: true,
             renewal:
-                "the campaign restarts, repeats its running jobs and keeps the finished ones; give workers that you start by hand the new one from the stack's outputs",
+                "the campaign restarts, repeats its running jobs and keeps the finished ones; copy the new password from the stack's outputs to any workers that you start by hand",
         },
         {
             name: /^campaign-(?:production|validation)-.+-token$/,
             mayBeAbsent: true,
             isOneLine: true,
             renewal:
-                "the campaign refuses the old token at once, and its jobs keep running; give its owner the new one from the stack's outputs",
+                "the campaign refuses the old token at once, and its jobs keep running; give its owner the new token from the stack's outputs",
             findFault: (value) =>
                 /^[\x21-\x7e]{24,}$/.test(value)
                     ? undefined
-                    : "has fewer than 24 characters, a space, or a character outside ASCII",
+                    : "has fewer than 24 characters, or contains a space or a character outside ASCII",
         },
     ],
 };

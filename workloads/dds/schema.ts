@@ -14,7 +14,10 @@ const ddsSchema = z
         submissions: submissionsSchema.optional(),
         tools: toolsSchema,
         pollSec: durationSec("Interval at which the sessions' commanders are contacted", 5),
-        goneSec: durationSec("Time without a listener at the commander's address after which a session is over", 60),
+        goneSec: durationSec(
+            "Time after which a session is considered over if nothing listens at its commander's address",
+            60,
+        ),
     })
     .describe("A Mesos framework that keeps the agents of DDS sessions running.");
 

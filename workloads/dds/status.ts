@@ -30,5 +30,7 @@ export function findLostSessions({ kind, taskIds, hasNode }: RestoredFramework):
     const sessions = new Set(taskIds.flatMap((id) => /^(r-\d+)\./.exec(id)?.[1] ?? []));
     return [...sessions]
         .filter((name) => !hasNode(`submissions/${name}`))
-        .map((name) => `DDS session ${name}: submitted since the backup; its agents end: submit it again`);
+        .map(
+            (name) => `DDS session ${name}: submitted after the backup, so its agents will be stopped; submit it again`,
+        );
 }

@@ -27,7 +27,7 @@ function checkWeights(site: SiteConfig, config: WorkQueueConfig, report: Report)
         report.addWarning(
             "WEIGHT_WAITS",
             formatPath(["weights", weighted]),
-            "weights apply only to free resources, and workers keep theirs while there are tasks",
+            "weights apply only to free resources, and workers keep their resources as long as there are tasks",
             {
                 value: site.weights[weighted],
                 fix: "set workloads.workQueue.lifeSec or `filling`, so that projects take turns",
@@ -57,7 +57,7 @@ function checkSharing(site: SiteConfig, config: WorkQueueConfig, report: Report)
             report.addError(
                 "FILLING_ROLE",
                 path,
-                "the role has a guarantee, so Mesos would keep the room of evicted workers for it",
+                "the role has a guarantee, so Mesos would set the resources of evicted workers aside for this role",
                 {
                     value,
                     fix: `remove ${formatPath(["quotas", value, "guarantees"])}, and give the role a weight instead`,

@@ -43,7 +43,7 @@ const workQueueSchema = z
             .boolean()
             .optional()
             .describe(
-                "Campaigns encrypt their connections to workers, and fail if their CCTools is older than 7.4. Default: those with `ownWorkers` encrypt if they can, unless `masters.tls` is false. Credentials never take this way.",
+                "Campaigns encrypt their connections to workers, and fail if their CCTools is older than 7.4. Default: those with `ownWorkers` encrypt if they can, unless `masters.tls` is false. Credentials are never sent over these connections.",
             ),
         passwordFileOnAgents: absolutePath(
             "File from which workers read this password. `up` writes it on the agents of the site's pools; put it on other agents yourself. Default: `/etc/mesos-workers/password`; with `existing` masters, set this or `pools`.",
@@ -62,7 +62,7 @@ const workQueueSchema = z
             .array(sizeSchema)
             .default([])
             .describe(
-                "Sizes of workers for your own managers, the smallest first. Those of a campaign have the size of its tasks.",
+                "Sizes of workers for your own managers, the smallest first. A campaign's workers have the size of its tasks.",
             ),
         ceiling: ceilingSchema.default({}),
         idleSec: durationSec("Time after which a worker without tasks exits", 30),

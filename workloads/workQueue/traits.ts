@@ -26,7 +26,7 @@ export const workQueueTraits: WorkloadTraits = {
             name: /^workqueue-password$/,
             isHeldByTasks: true,
             renewal:
-                "running workers have the old password: managers with the new one refuse them, and new workers are started; give it to managers outside this site",
+                "running workers have the old password: managers with the new password refuse them, and new workers are started; give the new password to managers outside this site",
         },
     ],
 };

@@ -51,7 +51,7 @@ export async function readSigned<T extends { readonly sentMs: number }>(
     const token = tokens.get(user);
     const body = await req.text();
     if (token === undefined || !isSigned(`${req.path}\n${body}`, req.header("x-signature") ?? "", token))
-        refuse(403, "the user is unknown, or has another token");
+        refuse(403, "the user is unknown, or the token is wrong");
     const content = parseBody(schema, body);
     if (Math.abs(Date.now() - content.sentMs) > MAX_AGE_SEC * 1000)
         refuse(403, `the clocks of this host and of the framework differ by more than ${MAX_AGE_SEC} s`);

@@ -189,9 +189,14 @@ function checkReleaseBuilders(path: string, release: ReleaseConfig, { builders }
         }
         const first = known.get(builder.architecture);
         if (first !== undefined)
-            report.addError("RELEASE_TWICE", builderPath, `${first} already builds it for ${builder.architecture}`, {
-                value: builderName,
-            });
+            report.addError(
+                "RELEASE_TWICE",
+                builderPath,
+                `${first} already builds this release for ${builder.architecture}`,
+                {
+                    value: builderName,
+                },
+            );
         known.set(builder.architecture, builderName);
         if (builder.sizes[release.size] === undefined)
             reportUnknownName(

@@ -18,7 +18,7 @@ function checkUser({ path, release, givesVerdicts }: ReleaseUser, site: SiteConf
     if (named === undefined)
         reportUnknownName("CAMPAIGN_RELEASE", path, "build", release, [...listReleaseNames(site).keys()], report);
     else if (named.source === undefined)
-        report.addError("CAMPAIGN_RELEASE", path, "no delivery takes this release to where tasks can use it", {
+        report.addError("CAMPAIGN_RELEASE", path, "no delivery makes this release available to tasks", {
             value: release,
             fix: `add ${named.release} to the releases of a delivery that has \`cvmfs\` or \`tarballs: true\``,
         });
@@ -60,7 +60,7 @@ function checkWaitFor(
         report.addWarning(
             "RELEASE_UNVALIDATED",
             pathOf(name, "waitFor"),
-            `none of these validates ${build}, so its runs are released at once`,
+            `none of these validations covers ${build}, so its runs are released at once`,
             {
                 fix: `add a validation with \`release: ${build}\``,
             },

@@ -66,10 +66,10 @@ function checkRepository([name, { cvmfs, releases }]: Entry, earlier: readonly E
             report.addError(
                 "DELIVERY_TWICE",
                 `${pathOf(name, "releases")}[${index}]`,
-                `${first[0]} already delivers it to ${cvmfs.repository}`,
+                `${first[0]} already delivers this release to ${cvmfs.repository}`,
                 {
                     value: release,
-                    fix: "remove it from one of the two",
+                    fix: "remove the release from one of the two deliveries",
                 },
             );
     });

@@ -24,7 +24,7 @@ export function builderRoutes(store: Store): Routes {
             const { run, build, task, isCheck } = await readSigned(c, claimSchema);
             if (isCheck) return say(403, "a check cannot build a tag");
             const follower = store.followers.find((one) => one.build === build);
-            if (follower?.isPaused === true) return say(503, "no tag is built at present; ask again");
+            if (follower?.isPaused === true) return say(503, "builds of tags are paused; try again later");
             const claim = follower?.claim(run) ?? {};
             const isSpare = claim.tag === undefined && task !== undefined && store.launcher?.isSpare(task) === true;
             return c.json(isSpare ? { isSpare } : claim);

@@ -40,7 +40,10 @@ async function runBuild(): Promise<void> {
     const options = { build, folder: "builds", signal: stop.signal, log: logLine };
     const record = await (build.checkedSource === undefined ? buildRelease(options) : checkNextPull(options));
     if (record === "none")
-        exitWith(0, build.checkedSource === undefined ? "another run does this build" : "no pull request is waiting");
+        exitWith(
+            0,
+            build.checkedSource === undefined ? "another run is handling this build" : "no pull request is waiting",
+        );
     if (record === undefined) exitWith(1, `the store at ${url} cannot be reached: nothing is published`);
     logLine(`${record.state}${record.message === "" ? "" : `: ${record.message}`}`);
     logLine(`${url}/results/${record.run}/`);

@@ -55,7 +55,8 @@ export async function findRefusal(result: RunResult, folder: string, store: stri
     const missing = describeMissing(result);
     if (missing !== undefined) return { message: missing, again: false };
     const badLink = Object.entries(lists).find((link) => !isListLink(link, architecture));
-    if (badLink !== undefined) return { message: `${badLink[0]} is not a list of aliBuild`, again: false };
+    if (badLink !== undefined)
+        return { message: `${badLink[0]} is not a valid entry of aliBuild's dependency lists`, again: false };
     for (const pkg of packages) {
         const name = tarballName(pkg, architecture);
         const published = readLinkTarget(join(store, linkPath(pkg, architecture)));

@@ -224,16 +224,16 @@ function listOutcomeMetrics(status: StoreStatus): Metric[] {
         createMetric(
             "gauge",
             "failed_run",
-            "The build's last result if it is a failure, and those of its failed tags.",
+            "Failed runs: the build's last run if it failed, and the runs of its failed tags.",
             failures,
         ),
         createMetric(
             "gauge",
             "release_problems",
-            "Ways in which users do not get the release that was decided.",
+            "Problems that keep users from getting the intended release.",
             differences,
         ),
-        createMetric("gauge", "chain_held", "Whether the store holds all releases.", Number(chain.hold !== undefined)),
+        createMetric("gauge", "chain_held", "Whether all releases are on hold.", Number(chain.hold !== undefined)),
         createMetric(
             "gauge",
             "chain_troubles",

@@ -33,13 +33,13 @@ export const mirrorSourcesSchema = z
     .record(z.string().regex(/^[a-z0-9][a-z0-9._+-]*$/, { error: "must be lower-case" }), urlSchema)
     .default({})
     .describe(
-        "Git repositories, including the recipes', by the name of their package in lower case. Builders read them only from the mirror. A build fails if its recipe has another URL, unless `replaces` names that.",
+        "Git repositories, including the recipes', by the name of their package in lower case. Builders read them only from the mirror. A build fails if its recipe has another URL, unless `replaces` lists that URL.",
     );
 
 export const replacesSchema = z
     .record(z.string(), z.array(z.string().min(1)))
     .optional()
-    .describe("By the name of a source, the other URLs in recipes for which it stands. Default: none.");
+    .describe("Other URLs in recipes that a source replaces, by the name of the source. Default: none.");
 
 const recipesSchema = z
     .strictObject({
@@ -93,7 +93,7 @@ export const storeFields = {
         .min(1)
         .optional()
         .describe(
-            "Number of published runs of each build whose packages are kept. Packages that only older runs use are deleted. Default: all, until less than `freeMiB` is free; then the oldest runs go, but the newest 5 of each build stay.",
+            "Number of published runs of each build whose packages are kept. Packages that only older runs use are deleted. Default: all, until less than `freeMiB` is free; then the oldest runs are deleted, except the newest 5 of each build.",
         ),
     freeMiB: z
         .int()

@@ -180,7 +180,7 @@ export class SourceMirror {
         const { config, freeMiB } = this.options;
         const name = automaticName(url);
         if (!existsSync(join(this.dir, name)) && freeMiB() < 2 * config.freeMiB)
-            return { isAvailable: false, trouble: "its remaining disk space is kept for packages" };
+            return { isAvailable: false, trouble: "the store's remaining disk space is reserved for packages" };
         const result = await updateCopy(url, this.dir, name, {
             credentialFile: config.mirror.credentialFile,
             branchesAndTagsOnly: true,

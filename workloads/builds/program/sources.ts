@@ -128,7 +128,7 @@ export class BuildSources {
         if (matches.includes(own)) return own;
         throw new BuildFailure(
             `the recipe of ${name} has the source ${maskPasswords(url)}, but mirror.sources.${own} is another repository: ` +
-                `change that entry, or add the recipe's URL to mirror.replaces.${own} if the entry stands for it`,
+                `change that entry, or add the recipe's URL to mirror.replaces.${own} if the entry is meant to replace that URL`,
         );
     }
 

@@ -119,7 +119,7 @@ function releaseFaults(work: Work): WorkFault[] {
         .map(({ path, command }) => ({
             path: `${path}command`,
             message:
-                "{reference} stands for a result of the previous stage in the last good run, and this command has none",
+                "{reference} stands for a result of the previous stage in the last good run, but this command has no such result",
             value: command,
             allowed: "{reference} in a validation's stages of the kind each, except the first stage",
         }));

@@ -27,13 +27,17 @@ function describeStall(
     if (!["running", "probing", "verifying"].includes(phase)) return [];
     const stall = `no task has been able to start for ${formatDuration(idleSec)}`;
     if (avoided.length > 0)
-        return idleSec > NO_WORKER_SEC ? [`${stall}: it has no worker on a host that it trusts`] : [];
+        return idleSec > NO_WORKER_SEC
+            ? [`${stall}: the campaign has no workers outside the hosts that it avoids after failures`]
+            : [];
     // Up to this time, a retry may be waiting for another host.
     if (workersIdleSec > 2 * replaceWorkerSec)
         return [
-            `${stall}: workers connect, but the tasks do not fit them; compare resources with the workers that you have started`,
+            `${stall}: workers connect, but the tasks do not fit them; compare \`resources\` with the size of the workers that you have started`,
         ];
-    return idleSec > NO_WORKER_SEC ? [`${stall}: it gets no workers; Work Queue's page says why`] : [];
+    return idleSec > NO_WORKER_SEC
+        ? [`${stall}: the campaign gets no workers; see Work Queue's page for the reason`]
+        : [];
 }
 
 /** What keeps tasks from starting or finishing, although they have not failed. */
@@ -56,8 +60,8 @@ function listObstacles({ lackOfRoom, oversized, outage, looping }: Progress, { d
 }
 
 function describeTwins({ count, example }: NonNullable<Progress["twins"]>): string {
-    const more = count > 1 ? `, and ${formatCount(count - 1, "more job")} repeated another's result` : "";
-    return `${example.join(" and ")} gave the same bytes${more}`;
+    const more = count > 1 ? `, and ${formatCount(count - 1, "more job")} repeated the result of another job` : "";
+    return `${example.join(" and ")} produced identical results${more}`;
 }
 
 function describeFailed({ failures }: Progress, work: Work): string {
@@ -93,7 +97,7 @@ export const hideOutput = ({ failures, outage, running, summary, ...progress }: 
     refusal: progress.refusal && hideLine(progress.refusal),
     running: running.map(hideEarlierLines),
     failures: failures.map((group) => ({ ...group, cause: hideLine(group.cause) })),
-    outage: outage && "the campaign's token shows the message",
+    outage: outage && "the details require the campaign's token",
     summary: summary && { ...summary, failures: summary.failures.map((failure) => ({ ...failure, lastLines: "" })) },
 });
 
@@ -108,7 +112,7 @@ export function listTroubles(progress: Progress, campaign: Campaign): string[] {
     const doubt = summary && campaign.assignment?.doubt;
     if (progress.twins?.isFault === true)
         troubles.push(
-            `${describeTwins(progress.twins)}, so the production cannot pass; make the command use its seed, or set allowIdenticalResults if that is meant`,
+            `${describeTwins(progress.twins)}, so the production cannot pass; make the command use its seed, or set allowIdenticalResults if this is intended`,
         );
     if (doubt !== undefined) troubles.push(doubt);
     if (refusal !== undefined) troubles.push(refusal);
@@ -147,7 +151,7 @@ function listConcerns({ shortfall, losses, indirectHosts }: Progress, { dir, sta
     }
     if (indirectHosts.length > 0)
         concerns.push(
-            `tasks on ${listSome(indirectHosts)} lack curl or cannot reach port ${statusPort}, so their large files hold the manager up`,
+            `tasks on ${listSome(indirectHosts)} lack curl or cannot reach port ${statusPort}, so their large files go through the manager and slow it down`,
         );
     return concerns;
 }
@@ -170,7 +174,7 @@ export function listWarnings(progress: Progress, campaign: Campaign): string[] {
         warnings.push(`${formatCount(failedJobs, "job")} failed, which maxFailedPercent allows`);
     if (moved > 0)
         warnings.push(
-            `the results of ${formatCount(moved, "task")} were removed after the run had ended; verify makes them again`,
+            `the results of ${formatCount(moved, "task")} were removed after the run had ended; the verify action recreates them`,
         );
     if (undeclared.length > 0)
         warnings.push(`tasks write files that are not kept, such as ${undeclared.join(", ")}; declare them in outputs`);

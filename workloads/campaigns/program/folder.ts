@@ -114,7 +114,7 @@ export async function prepareFolder(campaign: Campaign, run: RunFolder, version:
         await copyFile(source, partial);
         if ((await sha256OfFile(partial)) !== sha256)
             throw new Error(
-                `${source} has changed, and the run has no sound copy of it; restore it, or ask for a new run`,
+                `${source} has changed, and the run has no intact copy of it; restore the file, or start a new run`,
             );
         await flush(partial);
         renameDurably(partial, copy);

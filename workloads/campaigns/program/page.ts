@@ -27,7 +27,7 @@ const LIST_REFRESH_SEC = 10;
 /** Of the actions that lose work. */
 const CAMPAIGN_LOSSES: Readonly<Record<string, string>> = {
     cancel: "This ends the running tasks, and their work is lost. The results stay, and the campaign can be resumed.",
-    [NEW_RUN]: "This gives up the current run, and starts all tasks again. The earlier results stay.",
+    [NEW_RUN]: "This abandons the current run, and starts all tasks again. The earlier results stay.",
 };
 const TASK_LOSSES = {
     retry: "This ends the task, and starts it again. Its work so far is lost.",
@@ -114,7 +114,7 @@ ${notes.length === 0 ? "" : html`<ul>${notes}</ul>`}</div>`;
 function formatSummary(summary: Summary, run: string): Html {
     const { production, wallSec, stages, hosts, merged = [], results, differences = [] } = summary;
     const events = production
-        ? html`<p>The finished jobs were asked for ${production.eventsAskedOfDoneJobs} of ${production.eventsAsked} events; the events in their files are not counted. Seeds: ${production.seeds.join(" to ")}.</p>`
+        ? html`<p>The finished jobs account for ${production.eventsAskedOfDoneJobs} of the ${production.eventsAsked} requested events; the events actually in their files are not counted. Seeds: ${production.seeds.join(" to ")}.</p>`
         : "";
     const location = results[0]?.url?.replace(/\/[^/]*$/, "") ?? `${run}/results`;
     const reportRows = differences.slice(0, MAX_ROWS).map(({ task, files }) => [linkToLog(task), formatFiles(files)]);
@@ -203,6 +203,6 @@ ${tasks.length === 0 ? html`<p>There are no such tasks.</p>` : formatTasks(title
 
 export function formatComparisonPage({ name, kind }: Status, comparison: Comparison): string {
     const body = html`<h1>${kind} ${name}</h1><nav aria-label="run"><a href=".">overview</a></nav><h2>Differences</h2>
-${comparison.files.length === 0 ? html`<p>This run has found none.</p>` : renderComparison(comparison, "results/")}`;
+${comparison.files.length === 0 ? html`<p>This run has found no differences.</p>` : renderComparison(comparison, "results/")}`;
     return formatPage(`${name}: differences`, body);
 }

@@ -203,20 +203,20 @@ export class CampaignRun {
     private async startNewRun(): Promise<ActionAnswer> {
         const campaign = this.options.readCampaign();
         if (followsRelease(campaign))
-            return { status: 409, text: "This validation takes its present files and inputs by itself." };
+            return { status: 409, text: "This validation picks up changed files and inputs automatically." };
         const watch = this.session?.watch;
         await watch?.look();
         if (watch?.hasReasonForNewRun === false)
             return {
                 status: 409,
-                text: "Its files, inputs and workers have not changed, so the run stays. Only a verification finds changes of remote inputs.",
+                text: "The campaign's files, inputs and workers have not changed, so no new run is started. Changes to remote inputs are detected only by a verification.",
             };
         this.chooser.giveUpCurrent(campaign);
         if (this.requirements.state === "refused") this.requirements = new Requirements();
         this.pacer.wake();
         return {
             status: 200,
-            text: "A run with the present files, inputs and workers starts. The earlier results stay.",
+            text: "A new run is starting with the current files, inputs and workers. The earlier results are kept.",
         };
     }
 

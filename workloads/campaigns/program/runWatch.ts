@@ -119,7 +119,7 @@ export class RunWatch {
             );
         if (this.lacksWorkers && hasWork)
             troubles.push(
-                `no task starts: ${this.describeWorkers()}; restore that in workloads.workQueue, or else ${advice}`,
+                `no task starts: ${this.describeWorkers()}; restore the earlier settings in workloads.workQueue, or else ${advice}`,
             );
         return troubles;
     }

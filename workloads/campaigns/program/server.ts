@@ -171,7 +171,7 @@ function answerComparison(c: HttpContext, run: CampaignRun): Response {
     const [id = "", name] = [c.req.param("run"), c.req.param("name")];
     const [keyFile, path] = [follower?.source.config.identity?.keyFile, comparisonPath(id)];
     if (follower === undefined || keyFile === undefined || !isTicket(c.req.query("ticket") ?? "", keyFile, path))
-        refuse(403, "This is for the build store.");
+        refuse(403, "Only the build store may read this.");
     const folder = run.findFolder(id) ?? refuse(404, "The campaign has no such run.");
     if (name === undefined) return follower.source.ledger.sign(path, readComparison(folder), readQuery(c));
     if (!listDifferences(folder).includes(`results/${name}`)) refuse(404, NO_SUCH_FILE);

@@ -26,12 +26,12 @@ export const onWorkers = z
             .int()
             .min(0)
             .default(3600)
-            .describe("How long the campaign waits for them on a first worker; seconds."),
+            .describe("How long the campaign waits for these paths to appear on a first worker; seconds."),
         lagSec: z
             .int()
             .min(0)
             .default(1800)
-            .describe("How long each task then waits for them on its own host; seconds."),
+            .describe("How long each task then waits for these paths on its own host; seconds."),
     })
     .describe("Paths that must be visible where the tasks run, such as a release in /cvmfs.");
 
@@ -71,7 +71,7 @@ const taskCredential = z
             .min(0)
             .optional()
             .describe(
-                "No task starts with less validity than this; hours. Default: 1 hour for a proxy, 5 minutes for a token.",
+                "Minimum remaining validity for a task to start; hours. Default: 1 hour for a proxy, 5 minutes for a token.",
             ),
     })
     .describe("A credential that each task fetches by HTTPS.");
@@ -207,7 +207,7 @@ export const productionFields = {
         .boolean()
         .optional()
         .describe(
-            "Jobs may give the same bytes in `{output}`. Otherwise the production fails if that cannot be chance. Changing it repeats no job. Default: false.",
+            "Allows jobs to write identical `{output}` files. Otherwise, identical results fail the production unless they could be a coincidence. Changing this setting repeats no job. Default: false.",
         ),
     merge: merge.optional(),
 };
@@ -249,7 +249,7 @@ export const validationFields = {
         .min(1)
         .optional()
         .describe(
-            "`RELEASE` or `RELEASE.BUILDER` of `workloads.builds`. Each of its published runs is validated. Tasks start with its environment; `{release}` is its folder, and `{reference}` what `{input}` was in the last good run. Default: the validation runs once.",
+            "`RELEASE` or `RELEASE.BUILDER` of `workloads.builds`. Each of its published runs is validated. Tasks start with its environment; `{release}` is its folder, and `{reference}` is the file that corresponds to `{input}` in the last good run. Default: the validation runs once.",
         ),
     keepRuns: z
         .int()

@@ -129,7 +129,7 @@ export function readFromStack(site: TrialStack, query: string): TrialCampaign {
     }
     if (others.length > 0)
         throw new UsageError(
-            `"${query}" can be ${[found, ...others].map(({ fullName }) => fullName).join(", ")}: give one of these`,
+            `"${query}" matches ${[found, ...others].map(({ fullName }) => fullName).join(", ")}: give one of these`,
         );
     return readCampaign({ ...found, root: folder, locate });
 }

@@ -28,7 +28,7 @@ import {
 import { runLocalTask, type TaskFile } from "./localTask";
 import type { TrialOptions, TrialResult, TriedTask } from "./types";
 
-const GIVE_INPUT = "give a file of this machine with --input";
+const GIVE_INPUT = "name a local file with --input";
 
 /** As plan.py names them. */
 function nameTask({ name, kind }: Pick<Stage, "name" | "kind">, number: number): string {
@@ -43,8 +43,8 @@ function chooseNumber(work: Work, task: string | undefined): number {
     const number = Number(/\d+$/.exec(task)?.[0]);
     const last = work.kind === "production" ? work.jobs : Infinity;
     if (number >= 1 && number <= last && task === nameTask(first, number)) return number;
-    const range = work.kind === "production" ? ` to ${nameTask(first, last)}` : " or another of its first stage";
-    throw new UsageError(`--task is "${task}", but --try can begin with ${nameTask(first, 1)}${range}`);
+    const range = work.kind === "production" ? ` to ${nameTask(first, last)}` : " or another task of the first stage";
+    throw new UsageError(`--task is "${task}", but --try can only begin with ${nameTask(first, 1)}${range}`);
 }
 
 function findRelease({ work }: TrialCampaign, { release }: TrialOptions): string | undefined {
@@ -60,7 +60,9 @@ function findRelease({ work }: TrialCampaign, { release }: TrialOptions): string
         throw new UsageError(`--release is "${release}", but that folder has no env.sh`);
     // Commands get its path without quotes.
     if (/[^\w./+=,@:-]/.test(resolve(release)))
-        throw new UsageError(`--release is "${resolve(release)}", but the path must need no quotes`);
+        throw new UsageError(
+            `--release is "${resolve(release)}", but the path must not contain characters that need quoting in a shell`,
+        );
     return resolve(release);
 }
 
@@ -82,13 +84,17 @@ async function findInput(work: Validation, campaign: TrialCampaign, number: numb
     if (options.input === undefined && work.inputsFrom !== undefined) {
         if (site === undefined)
             throw new UserError(`its inputs come from the production ${work.inputsFrom}\n  fix: ${GIVE_INPUT}`);
-        options.onNote(`its input comes from the production ${work.inputsFrom}, so one job of that runs first`);
+        options.onNote(
+            `its input comes from the production ${work.inputsFrom}, so one job of that production runs first`,
+        );
         const production = readFromStack(site, `production/${work.inputsFrom}`);
         const release = production.work.release === undefined ? undefined : options.release;
         const { tasks } = await runTrial(production, { site, options: { ...options, task: undefined, release } }, true);
         const last = tasks.at(-1);
         if (last?.state === "done" && last.results[0] !== undefined) return last.results[0].path;
-        throw new UserError(`the production ${work.inputsFrom} gave no input\n  fix: correct it, or ${GIVE_INPUT}`);
+        throw new UserError(
+            `the production ${work.inputsFrom} produced no result to use as input\n  fix: correct the production, or ${GIVE_INPUT}`,
+        );
     }
     const input = options.input ?? listInputs(work, campaign)[number - 1];
     if (input === undefined) throw new UsageError(`the validation has fewer than ${number} inputs`);
@@ -102,14 +108,14 @@ function listNotes({ work, warnings }: TrialCampaign, { site, options }: Trial):
     const hasImage = readSection(site, "workQueue")["container"] !== undefined;
     const notes: [applies: boolean, text: string][] = [
         [warnings.length > 0, formatIssues(warnings, "warning")],
-        [hasImage, "the site's workers run in an image, but this runs on your own system"],
+        [hasImage, "the site's workers run in an image, but this trial runs on your own system"],
         [
             work.release !== undefined && options.release === undefined,
-            `this uses your own software; --release FOLDER uses a run of ${work.release}`,
+            `this trial uses your own software; --release FOLDER uses a run of ${work.release}`,
         ],
         [
             work.credentials !== undefined,
-            `this uses your own ${work.credentials?.map(({ variable }) => variable).join(" and ")}`,
+            `this trial uses your own ${work.credentials?.map(({ variable }) => variable).join(" and ")}`,
         ],
         [work.upload !== undefined, "nothing is uploaded"],
     ];

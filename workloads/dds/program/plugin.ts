@@ -51,7 +51,7 @@ async function submitForCommander(command: SubmitCommand, id: string): Promise<s
     const agents = Number(nInstances) > 1 ? Number(nInstances) : file.agents;
     // Without `--slots`, the package starts agents that have none.
     const request = createRequest({ ...file, agents }, id, readFileSync(wrkPackagePath), Number(slots) || 1);
-    return `submission ${await postSubmission(file, request)}: ${agents} agents on Mesos by ${file.rest}`;
+    return `submission ${await postSubmission(file, request)}: ${agents} agents on Mesos, through the framework at ${file.rest}`;
 }
 
 /** Waits until the commander sends this plug-in its submission. */

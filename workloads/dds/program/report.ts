@@ -62,7 +62,7 @@ function describeEndedSession({ commander: { state } }: SessionState, agentCount
     const cause =
         state?.kind === "other session" ? `another session is at ${commander}` : `nothing listens at ${commander}`;
     const agents = agentCount === 0 ? "all agents have ended" : `ending ${agentCount} agents`;
-    return `over: ${cause}; ${agents}, and none are started until there is another package`;
+    return `over: ${cause}; ${agents}, and none are started until there is a new worker package`;
 }
 
 function describeState(

@@ -130,7 +130,7 @@ export const toolsSchema = z
         timeoutSec: secondsSchema.default(20).describe("Time limit for `dds-info`; seconds."),
     })
     .prefault({})
-    .describe("DDS on the framework's hosts, which uses `dds-info` to list the agents.");
+    .describe("The DDS installation on the framework's hosts. The framework uses its `dds-info` to list the agents.");
 
 const schema = z
     .strictObject({

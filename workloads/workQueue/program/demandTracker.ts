@@ -299,7 +299,10 @@ export abstract class DemandTracker extends TaskTracker<Worker, MissingWorkers> 
         const lifeMs = nowMs - (worker.runningSince ?? nowMs);
         const failure = { host, timeMs: nowMs };
         if (wasIncompatible(status)) {
-            current?.addFailure({ ...failure, message: `${program} does not fit the manager (${software}); ${fix}` });
+            current?.addFailure({
+                ...failure,
+                message: `${program} is incompatible with the manager (${software}); ${fix}`,
+            });
             return true;
         }
         const own = manager.declared?.own;

@@ -171,7 +171,8 @@ export class ManagerWatcher {
         const question = manager.system === "TaskVine" ? "manager_status" : "queue_status";
         const status = parseStatus(await this.ask(manager, address, question));
         // Ports are reused, and a private address may belong to another host here.
-        if (status?.project !== manager.project) throw new ManagerError("gone", `${address}: another manager answers`);
+        if (status?.project !== manager.project)
+            throw new ManagerError("gone", `${address}: a different manager answers at this address`);
         return { address, queue: toQueue(status) };
     }
 

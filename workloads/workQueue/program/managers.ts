@@ -63,7 +63,7 @@ async function authenticate(connection: Connection, password: string): Promise<v
     }
     const theirs = await connection.readLine();
     if (theirs.includes(OWN_CHALLENGE)) {
-        throw new PasswordError("the manager repeats a challenge of the framework");
+        throw new PasswordError("the manager replayed one of the framework's own authentication challenges");
     }
     const challenge = OWN_CHALLENGE + randomBytes(27).toString("hex");
     connection.send(`${challenge}\n${createProof(password, theirs)}\n`);

@@ -74,7 +74,7 @@ export function formatWorkQueueMetrics(status: WorkQueueStatus): string {
         createMetric(
             "counter",
             "project_lost_core_seconds_total",
-            "Work of jobs that had to start again.",
+            "Core-seconds lost by jobs that had to start again.",
             shareSamples(status, "lostCoreSec"),
         ),
         createMetric("gauge", "workers", "Workers of this framework.", countSamples(workers)),

@@ -29,7 +29,7 @@ export const sizeSchema = z
         cpus: positiveSchema
             .optional()
             .describe(
-                "CPUs that Mesos reserves for the worker. Default: as many as `cores`. Campaigns follow the ratio of the first size.",
+                "CPUs that Mesos reserves for the worker. Default: as many as `cores`. The workers of campaigns use the first size's ratio of `cpus` to `cores`.",
             ),
         memMiB: z.int().min(1).describe("Memory for tasks; the worker itself gets 64 MiB more; MiB."),
         diskMiB: z.int().min(1).describe("Disk space for tasks; MiB."),

@@ -44,10 +44,12 @@ function describeFallout(runs: readonly PublishedRun[], withdrawn: readonly stri
         ...(doubted.length === 0
             ? []
             : [
-                  `These have passed only because they agree with it: ${names}.`,
+                  `These runs passed only because they agree with the withdrawn run: ${names}.`,
                   "Withdraw them too, or validate them again with --retry. If they are right, confirm them with --accept.",
               ]),
-        ...(users.length === 0 ? [] : [`These productions use it, and start no further job: ${users.join(", ")}.`]),
+        ...(users.length === 0
+            ? []
+            : [`These productions use the withdrawn run, and will start no more jobs: ${users.join(", ")}.`]),
     ];
 }
 
@@ -89,7 +91,7 @@ export class Decisions {
     public decide(action: ReleaseAction, subject: Subject, author: Authorship): Outcome {
         const { ledger } = this;
         if (ledger.hold !== undefined && action !== "withdraw")
-            return [409, `You can only withdraw at present: ${ledger.hold}.`];
+            return [409, `Only withdrawals are possible at the moment: ${ledger.hold}.`];
         if ("tag" in subject) return this.decideOnTag(action, subject.build, subject.tag, author);
         const entry = ledger.findEntry(subject.run);
         return entry === undefined

@@ -42,7 +42,7 @@ const deliverySchema = z.object({
             sha256: z.string().optional(),
         }),
     ),
-    served: z.array(servedSchema, { error: "it has not looked at its files yet" }),
+    served: z.array(servedSchema, { error: "the delivery has not scanned its files yet" }),
 });
 
 export type DeliveryReport = z.output<typeof deliverySchema>;
@@ -100,7 +100,7 @@ export class PartClient {
 
     private locateComparison(run: string): { url: string; keyFile: string; ticket: string } {
         const keyFile = keyFileOf(partId(this.part), this.config);
-        if (keyFile === undefined) throw new Error("the store has no key for it");
+        if (keyFile === undefined) throw new Error("the store has no key for this validation");
         const path = comparisonPath(run);
         return { url: new URL(path, this.part.url).href, keyFile, ticket: createTicket(keyFile, path) };
     }

@@ -48,7 +48,7 @@ export function listProblems(
         const fix =
             latest?.isStored === false
                 ? `the store has lost the latest run; restore its newest backup, or run \`${rebuild}\``
-                : `if the delivery's next round does not change that, \`pulumi-mesos why delivery/${name}\` says why`;
+                : `if the delivery's next round does not correct this, run \`pulumi-mesos why delivery/${name}\` to find the cause`;
         for (const [text, same] of groupBy(differences, (one) => one.text)) {
             const formats = same.map(({ format }) => format).join(", ");
             problems.push({ build, text: `the delivery ${name} (${formats}) ${text}`, fix });

@@ -96,7 +96,7 @@ async function answerComparedFile(c: HttpContext, chain: Chain): Promise<Respons
     const client = (published && connectValidation(published, validation, chain)) ?? refuse(404, "not found");
     const response = await client
         .openComparedFile(run, file)
-        .catch((error: unknown) => refuse(502, `The validation does not give this file: ${messageOf(error)}.`));
+        .catch((error: unknown) => refuse(502, `Cannot fetch this file from the validation: ${messageOf(error)}.`));
     // No other type, so that a browser does not execute what a job has written.
     const type = response.headers["content-type"] === PLAIN_TEXT ? PLAIN_TEXT : "application/octet-stream";
     // Either side sees a broken connection.
@@ -117,7 +117,8 @@ async function answerAction(
     const subjectNames = isRun ? (["state"] as const) : (["state", "tag"] as const);
     const names = ["by", "reason", ...(action === "resume" ? [] : subjectNames)] as const;
     const { by, reason = "", state, tag } = await readParameters(c, names);
-    if (by !== undefined && c.var.person !== undefined) return say(400, "You are logged in, so give no name.");
+    if (by !== undefined && c.var.person !== undefined)
+        return say(400, "You are logged in, so you cannot also give a name.");
     const author = { by: describeSender(c, by), reason: toLine(reason), at: Date.now() };
     const subject = tag === undefined ? { run: name } : { build: name, tag };
     const back = isRun ? encodeUrlPath(`/results/${name}/`) : "/";

@@ -11,7 +11,7 @@ import { createEntry } from "./ledgerFiles";
 import { type DeliveryReport, keyFileOf, listParts, type Part, PartClient, partId, type PartsConfig } from "./parts";
 import type { LedgerReplica } from "./replica";
 
-const HELD = "the store holds all releases, because";
+const HELD = "all releases are on hold, because";
 /** These formats take only released runs. */
 const PACKAGES = ["rpm", "deb"];
 
@@ -61,13 +61,13 @@ export class ChainWatcher {
 
     private explainHold(): string | undefined {
         const { files } = this.ledger;
-        if (this.replica?.state === "unread") return `${HELD} it has not yet read its ledger from ZooKeeper`;
+        if (this.replica?.state === "unread") return `${HELD} the store has not yet read its ledger from ZooKeeper`;
         if (this.replica?.state === "incomplete")
-            return `${HELD} its ledger in ZooKeeper is lost or from a backup, so the latest decisions may be missing`;
+            return `${HELD} the store's ledger in ZooKeeper was lost or restored from a backup, so the latest decisions may be missing`;
         const silent = files.hasMark("unsurveyed") ? abbreviateList(this.listUnsurveyed()).join(", ") : "";
         return silent === ""
             ? undefined
-            : `${HELD} its folder is new or restored, and it has not yet heard from the delivery ${silent}`;
+            : `${HELD} the store's folder is new or restored, and the delivery ${silent} has not reported yet`;
     }
 
     private updateHold(): void {
@@ -103,13 +103,14 @@ export class ChainWatcher {
     public async confirm([status, text]: Outcome): Promise<Outcome> {
         const error = status === 200 ? await this.replicate() : undefined;
         if (error === undefined) return [status, text];
-        const advice = "It applies for now, but would be lost with the store's host. Repeat it when ZooKeeper is back.";
-        return [503, [`This is not confirmed: ${error}.`, advice, text].join("\n")];
+        const advice =
+            "The decision is in effect, but would be lost if the store's host were lost. Repeat it when ZooKeeper is back.";
+        return [503, [`The decision is not confirmed: ${error}.`, advice, text].join("\n")];
     }
 
     public resume(by: string): Outcome {
         const { hold, log, files } = this.ledger;
-        if (hold === undefined) return [200, "The store does not hold its releases."];
+        if (hold === undefined) return [200, "Releases are not on hold."];
         if (this.replica !== undefined) this.replica.state = "complete";
         files.setMark("unsurveyed", false);
         this.updateHold();

@@ -18,7 +18,7 @@ import { Workspace } from "./workspace";
 
 export const STATES = ["delivering", "delivered", "failed", "skipped"] as const;
 const MAX_PAUSE_SEC = 900;
-const TOO_OLD = "published by an older version without all digests; run the build again";
+const TOO_OLD = "published by an older version that did not record all digests; run the build again";
 const LOST = "the store no longer has its packages";
 
 /** One release in one format. */
@@ -208,7 +208,9 @@ export class Delivery {
     private requireKnownLatest(orders: Orders): void {
         const ahead = this.served?.find(({ build, latest }) => latest !== undefined && orders.isAhead(build, latest));
         if (ahead !== undefined)
-            throw new Error(`it lacks ${ahead.latest}, which stays the latest here until a newer run is released`);
+            throw new Error(
+                `the store's ledger lacks ${ahead.latest}, which stays the latest here until a newer run is released`,
+            );
     }
 
     /** The newest run of every build comes first. */

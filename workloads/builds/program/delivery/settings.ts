@@ -37,7 +37,7 @@ const packagesSchema = z
             .regex(/^\/.*[^/]$/, { error: "must be the absolute path of a file" })
             .optional()
             .describe(
-                "File on the host with a secret OpenPGP key without a passphrase. This stack does not create it. Default: the key that follows from the generated secret `builds-signing-key`.",
+                "File on the host with a secret OpenPGP key without a passphrase. This stack does not create it. Default: a key derived from the generated secret `builds-signing-key`.",
             ),
     })
     .describe("Serves releases as packages for dnf and apt.");
@@ -56,7 +56,11 @@ export const deliveryFields = {
         .default(5)
         .describe("Number of the newest runs of each build that are delivered and kept. Candidates count separately."),
     everySec: z.int().min(1).max(86_400).default(60).describe("Interval at which the store is read; seconds."),
-    freeMiB: z.int().min(0).default(10_000).describe("No package is unpacked while less is free in `dir`; MiB."),
+    freeMiB: z
+        .int()
+        .min(0)
+        .default(10_000)
+        .describe("Free disk space that `dir` must have before a package is unpacked; MiB."),
 };
 
 export const DEFAULT_PORT = 8732;

@@ -61,7 +61,7 @@ export class StoreReader {
             const text = await readText(body);
             // The ledger is signed, and vouches for this file, which has the digests of the packages.
             if (recordSha256 !== undefined && sha256Of(text) !== recordSha256)
-                throw new Error("it is not the record that the ledger names");
+                throw new Error("the file does not match the digest in the ledger");
             const json = z.looseObject({}).parse(JSON.parse(text));
             return "requested" in json ? schema.parse(json) : undefined;
         });

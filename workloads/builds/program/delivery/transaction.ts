@@ -60,7 +60,8 @@ export class CvmfsRepository {
     }
 
     public requireOwn(): void {
-        if (!this.isOwnOpen()) throw new Error(`somebody else has ended the transaction on ${this.config.repository}`);
+        if (!this.isOwnOpen())
+            throw new Error(`another process has ended the transaction on ${this.config.repository}`);
     }
 
     /** Publishes all changes or none. */

@@ -159,7 +159,7 @@ export class StoreLauncher implements Launcher {
     private async handleEnd(framework: BuildFramework, store: FileIdStore, error: unknown): Promise<void> {
         if (this.framework !== framework) return;
         const isRemoved = error instanceof SubscriptionEnded && error.kind === "removed";
-        const text = isRemoved ? "Mesos has removed its framework, with all tasks" : firstLine(error);
+        const text = isRemoved ? "Mesos has removed the store's framework and all its tasks" : firstLine(error);
         if (text !== this.subscriptionError) this.options.log(text);
         this.subscriptionError = text;
         this.retryMs = isRemoved ? 0 : this.options.now() + RETRY_MS;
@@ -181,7 +181,7 @@ export class StoreLauncher implements Launcher {
         const obstacle =
             this.settingsError ??
             this.subscriptionError ??
-            (isAway ? "it is not subscribed to a master of Mesos; the store's log says why" : undefined);
+            (isAway ? "the store is not subscribed to a Mesos master; see the store's log for the reason" : undefined);
         return {
             leads: true,
             master,

@@ -170,7 +170,7 @@ class Run:
             verification.take_answers(Report(self._probe_inbox.report).list_values("answer"))
             if not has_passed and not outcome.is_lost:
                 cause = outcome.error or f"exit status {outcome.status}: " + output.rpartition("\n")[2]
-                self._refusal = f"remote files are not verified, until you retry or cancel; {cause}"
+                self._refusal = f"the verification of remote files is stopped until you retry or cancel; {cause}"
         else:
             self._has_probed = has_passed
             if outcome.status == os.EX_TEMPFAIL:
@@ -234,7 +234,7 @@ class Run:
             self._audit = audit.check_results(self._flow, is_requested=True)
             self._stop_probe()
             self._verification, self._refusal = Verification(self._flow), None
-            remote = " A task asks the storage for remote files when no other is left." * self._flow.plan.uses_storage
+            remote = " Remote files are checked after all other tasks have ended." * self._flow.plan.uses_storage
             return 200, f"All results are being checked. Missing and damaged ones will be made again.{remote}"
         if action == "cancel" and self._verification and self._verification.questions:
             self._verification = self._refusal = None

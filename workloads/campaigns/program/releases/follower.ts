@@ -149,7 +149,7 @@ export class ReleaseFollower {
         this.troubles = [];
         this.warnings = [
             ...(purpose === "reference"
-                ? [`the results of ${release.run} are being made again, as the reference`]
+                ? [`the results of ${release.run} are being recomputed to serve as the reference`]
                 : []),
             ...(backlog > MAX_BACKLOG
                 ? [`${backlog} runs wait for a verdict; withdraw those that you do not need`]

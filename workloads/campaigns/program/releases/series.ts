@@ -190,7 +190,7 @@ export class Series {
         // One try for each run to be validated.
         if (loss === undefined && (remake === undefined || remake !== this.trials[0]))
             return this.begin(basis, { release: this.source.locate(reference), purpose: "reference" });
-        const doubt = `it was not compared, because the results of ${reference.run} could not be made again: ${loss ?? remake?.outcome.text ?? "they are damaged"}`;
+        const doubt = `it was not compared, because the results of ${reference.run} could not be recomputed: ${loss ?? remake?.outcome.text ?? "they are damaged"}`;
         return this.begin(basis, { ...trial, doubt });
     }
 
