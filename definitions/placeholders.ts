@@ -15,9 +15,9 @@ export function checkVariables(definition: JsonObject, source: string, findings:
                 findings.warn(
                     "FILE_PLACEHOLDER",
                     `${source}${path}/${name}`,
-                    "seems to contain a placeholder, which the task gets as it is",
+                    "seems to contain a placeholder, which would be passed to the task literally",
                     {
-                        fix: `unless that is meant, ${FILL_IN}`,
+                        fix: `unless that is intended, ${FILL_IN}`,
                     },
                 );
     };

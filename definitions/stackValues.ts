@@ -55,7 +55,7 @@ const mayBeSplit = (reference: Reference, value: string): boolean =>
 export const VALUE_UNKNOWN = "VALUE_UNKNOWN";
 
 export const describeUnknown = (kind: string, name: string): string =>
-    `the ${kind} "${name}" is not in the stack file; only a preview can tell whether its \`environment\` has it`;
+    `the ${kind} "${name}" is not in the stack file; only a preview can tell whether the stack's \`environment\` provides it`;
 
 /**
  * Leaves out the errors that may be due to a value which was made up. A text for the task concerns only its own field, and any other
@@ -85,7 +85,7 @@ export class ValueFiller {
                 this.refuseUnfilled(
                     field,
                     `${place.source}/${field}`,
-                    "references work only in values: write the name out",
+                    "references work only in values, not in keys: write the key literally",
                 );
                 const isCommand = isShellField(field, place.field);
                 return [field, this.fillValue(item, { source: `${place.source}/${field}`, field, isCommand })];

@@ -334,7 +334,7 @@ export class ProviderServer {
         const presentInputs = encodeStruct(present, [...inputs.secrets, ...moved, ...secretInputs]);
         if (reason !== undefined)
             throw new UnfinishedError(
-                `the last change has failed half-way, the next up continues it: ${reason}`,
+                `the last change failed partway, and the next up will resume it: ${reason}`,
                 state.id,
                 encodeOutputs({ ...state, outputs: addReason(state.outputs, new Error(reason)) }, secrets),
                 presentInputs,

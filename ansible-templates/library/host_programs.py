@@ -72,7 +72,7 @@ def obtain_package(program: Json, name: str, version: str, folder: str) -> str:
     path = find_package_file(programs_folder(), name, version)
     if path:
         return path
-    reason = "its source does not have it"
+    reason = "the package source does not have this version"
     try:
         download_package(program.get("artifact"), name, version, folder)
         path = find_package_file(folder, name, version)

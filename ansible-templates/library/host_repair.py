@@ -56,7 +56,7 @@ def complete_request(request: Json) -> Json:
             if data is None:
                 sys.exit(
                     f"{path} is missing, and not in the export: for a secret, export again with --vault-password-file; "
-                    "for a program, with the version of pulumi-mesos that ran the last up"
+                    "for a program, export again with the version of pulumi-mesos that ran the last up"
                 )
             request["contents"][path] = base64.b64encode(data).decode()
         want["sha256"] = sha256(base64.b64decode(request["contents"][path]))

@@ -115,7 +115,9 @@ function readStrippedPath(reader: LabelReader, isHttp: boolean): string | undefi
     if (!isHttp) reader.ignore(STRIPPED_PATH, "it needs HTTP", { fix: `set ${reader.fullName("MODE")} to http` });
     else if (!URL_PATH.test(path)) reader.ignore(STRIPPED_PATH, "this is not a path", { allowed: "e.g. /shop" });
     else if (reader.text(template) !== undefined)
-        reader.ignore(STRIPPED_PATH, "its template is replaced", { fix: `remove ${reader.fullName(template)}` });
+        reader.ignore(STRIPPED_PATH, "another label replaces the template that applies it", {
+            fix: `remove ${reader.fullName(template)}`,
+        });
     else return path.replace(/\/+$/, "") || undefined;
     return undefined;
 }
@@ -202,7 +204,7 @@ function explainUnread(label: string, app: LabelledApp): { reason: string; fix: 
         return { reason: "there is no such label", fix: meant ? `did you mean "${meant}"?` : "remove it" };
     }
     if (index >= portCount)
-        return { reason: `the app has no port with the index ${index}`, fix: "count its ports from 0" };
+        return { reason: `the app has no port with the index ${index}`, fix: "port indexes start at 0" };
     return name !== "GROUP" && name !== "ENABLED" && groupsOf(app.labels, index).length === 0
         ? { reason: "the port is in no group of load balancers", fix: `set ${APP_GROUP}` }
         : undefined;

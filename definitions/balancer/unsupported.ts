@@ -11,7 +11,7 @@ export const DEPLOYMENT_LABELS = ["GROUP", "ALT_PORT", "COLOUR", "STARTED_AT", "
 
 /** With the reason for each. */
 const HARMLESS: Readonly<Record<string, string>> = {
-    BACKEND_WEIGHT: "the longest path that matches gets a request",
+    BACKEND_WEIGHT: "a request goes to the app with the longest matching path",
     BACKEND_HEALTHCHECK_PORT_INDEX: "the load balancers check the port that they serve",
     HTTP_BACKEND_PROXYPASS_GLUE: "the app gets the path as the client has sent it",
     HTTP_BACKEND_REVPROXY_PATH: "the app's redirects are passed on unchanged",

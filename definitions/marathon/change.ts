@@ -70,7 +70,9 @@ export function classifyChange(before: App, after: App): Change {
     if (restartCauses.length > 0) {
         const restart = from === 0 ? "restarts nothing: no task runs" : `restarts ${formatTasks(from)}`;
         const isMoved = isResident(before) && restartCauses.some((cause) => cause.includes("constraints"));
-        const caution = isMoved ? "; the agents with its volumes must meet them, or it cannot start again" : "";
+        const caution = isMoved
+            ? "; the agents with its volumes must meet the new constraints, or it cannot start again"
+            : "";
         const text = `${restart}${from === to ? "" : ` and ${scaling}`}: ${formatCauses(restartCauses)}${caution}`;
         return { kind: "restart", tasks: from, causes: restartCauses, text };
     }

@@ -60,7 +60,7 @@ export function checkRoles(kind: Kind, definition: CheckedDefinition, server: Ma
             server: { error: `got ${role}, expected one of: [${allowed.join(", ")}]` },
         });
     if (isResident(definition) && role === "*")
-        findings.refuse(`${kind}_RESIDENT_ROLE`, "/role", "persistent volumes need a role to be reserved for", {
+        findings.refuse(`${kind}_RESIDENT_ROLE`, "/role", "persistent volumes cannot be reserved for the role *", {
             value: role,
             fix: `start Marathon with --mesos_role, or put the ${noun} in a group that enforces its role`,
             server: { stage: 3, error: `Resident ${noun}s cannot have the role *` },

@@ -81,7 +81,7 @@ function checkHostPorts(all: readonly DeclaredApp[], agents: number, findings: F
             if (earlier === undefined || (agents > 0 && needed <= agents)) continue;
             const message = `uses host port ${port}, as ${earlier.firstId} does: together they need ${needed} agents`;
             if (agents === 0) findings.warn("APP_HOST_PORT", id, message);
-            else findings.refuse("APP_HOST_PORT", id, `${message}, there are ${agents}`);
+            else findings.refuse("APP_HOST_PORT", id, `${message}, but there are only ${agents}`);
         }
     }
 }

@@ -64,7 +64,7 @@ export function checkPattern(pattern: string, at: string, findings: Findings): v
             "only the server can read this pattern, so checks assume that it allows every agent",
             {
                 value: pattern,
-                fix: "write it in RE2's syntax, without lookarounds and backreferences; UNLIKE excludes what matches",
+                fix: "write it in RE2's syntax, without lookarounds and backreferences; to exclude agents, use UNLIKE",
             },
         );
 }

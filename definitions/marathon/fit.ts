@@ -55,7 +55,7 @@ function explainMisfit(demand: Demand, agents: readonly Capacity[], holder: stri
     if (agents.some((agent) => !findLacking(demand, agent).includes("ports")))
         return "no agent has enough cpus, mem and disk at the same time";
     return agents.some((agent) => hasPorts(agent, demand.hostPorts))
-        ? `it needs ${formatCount(demand.hostPorts.length + (demand.chosenPorts ?? 0), "port")}, and the resources that it accepts have fewer`
+        ? `it needs ${formatCount(demand.hostPorts.length + (demand.chosenPorts ?? 0), "port")}, but the resources that it accepts include fewer ports`
         : `host port ${demand.hostPorts.join(", ")} is outside every ${holder}'s ports`;
 }
 
@@ -175,7 +175,13 @@ class FitCheck {
         const message = `no ${this.holder} that could run it has ${title}`;
         const details = { fix: `${describeSetting(feature)} for a pool (${listPools(agents)})` };
         if (isRequired) this.findings.refuse(`${this.code}_FIT_CONTAINER`, "/", message, details);
-        else this.findings.warn(`${this.code}_FIT_CONTAINER`, "/", `${message}, so it starts without`, details);
+        else
+            this.findings.warn(
+                `${this.code}_FIT_CONTAINER`,
+                "/",
+                `${message}, so it starts without that feature`,
+                details,
+            );
         return isRequired ? [] : agents;
     }
 
@@ -250,7 +256,7 @@ class FitCheck {
             this.findings.warn(
                 `${this.code}_FIT_ROOM`,
                 "/instances",
-                `even empty ${this.holder}s hold only ${room} of ${instances} instances`,
+                `even with no other tasks, the ${this.holder}s have room for only ${room} of ${instances} instances`,
             );
     }
 }

@@ -86,7 +86,7 @@ export function checkFixedPorts(
         "APP_FIXED_PORT",
         path,
         `old instances keep host port ${ports.join(", ")} while new ones start: an update needs a spare agent`,
-        { fix: `without one, set ${field}: { minimumHealthCapacity: 0, maximumOverCapacity: 0 }` },
+        { fix: `if there is no spare agent, set ${field}: { minimumHealthCapacity: 0, maximumOverCapacity: 0 }` },
     );
 }
 

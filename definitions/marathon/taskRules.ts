@@ -10,7 +10,7 @@ export const checkBlankCommand: FieldRule<string> = (command, path, findings) =>
 
 export const checkLittleMemory: FieldRule<number> = (mem, path, findings) => {
     if (mem !== undefined && mem < 4)
-        findings.warn("APP_MEM_SMALL", path, "is in MiB: less than any program needs", { value: mem });
+        findings.warn("APP_MEM_SMALL", path, "is too little for any program: the unit is MiB", { value: mem });
 };
 
 export const checkKillGrace: FieldRule<number> = (seconds, path, findings) => {

@@ -11,8 +11,8 @@ import type { Volume } from "./parsed";
 /** Constraints of a volume choose a disk by its path. */
 function findVolumeConstraintError(constraint: readonly string[]): string | undefined {
     const [field, operator, value, ...more] = constraint;
-    if (field !== "path") return "only the path of a disk can be chosen";
-    if (operator !== "LIKE" && operator !== "UNLIKE") return "only LIKE and UNLIKE can choose a path";
+    if (field !== "path") return "a volume's constraint can only match the disk's path";
+    if (operator !== "LIKE" && operator !== "UNLIKE") return "a volume's constraint must use LIKE or UNLIKE";
     if (value === undefined || more.length > 0) return "needs one regular expression";
     return isRegex(value) ? undefined : "is not a valid regular expression";
 }

@@ -176,7 +176,9 @@ export function parseCron(text: string): Cron {
     if (parts.length < 5)
         throw new CronError(`has ${parts.length} of five fields: minute hour day-of-month month day-of-week`);
     if (/^[a-z/.~$]/i.test(parts[5] ?? ""))
-        throw new CronError("looks like a line of a crontab: keep its first five fields, and give the command apart");
+        throw new CronError(
+            "looks like a line of a crontab: keep its first five fields, and declare the command separately",
+        );
     if (parts.length > 6) throw new CronError(`has ${parts.length} fields, but only five and a year are allowed`);
     const fields = ranges.slice(0, parts.length).map((range, index) => parseField(parts[index] ?? "", range));
     return {

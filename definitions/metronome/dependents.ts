@@ -38,7 +38,7 @@ export function describeMissedRuns(cause: string, dependents: DependentJobs | un
     const { started, replaced } = dependents;
     const names = replaced.join(", ");
     return [
-        `after ${cause}, ${names} will miss a run unless Metronome's leader restarts: it would start ${started} instead`,
+        `after ${cause}, ${names} will miss a run unless Metronome's leader restarts: without a restart, Metronome would start ${started} instead`,
         "  pulumi-mesos restarts the site's own Metronome at the end of the deployment; active runs continue",
         "  with plain Pulumi or `metronome.existing`, restart it yourself",
     ].join("\n");

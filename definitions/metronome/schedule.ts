@@ -114,10 +114,15 @@ function checkSpecialDays({ fields: [, , dayOfMonth] }: Cron, value: string, fin
             fix: "declare another job for each day with L or W",
         });
     else if (special.some((day) => day.kind === "nearestWeekday" && day.day > 28))
-        findings.warn("SCHEDULE_CRON_DAY", "/cron", "Metronome stops the schedule at a month without this day", {
-            value,
-            fix: "use a day up to 28W, or L",
-        });
+        findings.warn(
+            "SCHEDULE_CRON_DAY",
+            "/cron",
+            "Metronome stops the schedule when it reaches a month that lacks this day",
+            {
+                value,
+                fix: "use a day up to 28W, or L",
+            },
+        );
 }
 
 function checkCron(value: string, now: number, findings: Findings, isForMetronome: boolean): void {

@@ -41,7 +41,7 @@ def require_current(settings: Dict[str, Any], location: str) -> None:
     has_namesake = any(one.host == host for one in later)
     if has_namesake or (later and host not in read_hosts(store, later[-1])):
         raise StoreError(
-            f"the site was deployed on other hosts after this one, so {host} no longer writes to its backups; "
+            f"the site has since been deployed on other hosts, so {host} no longer writes to the site's backups; "
             f"if this host is the current one, run: touch {settings['file']}"
         )
 

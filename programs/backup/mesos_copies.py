@@ -296,12 +296,12 @@ def copy_registry(settings, copy):
     is_survivor = settings.get("survivor")
     live = None if is_survivor else read_live()
     if live is None and not is_survivor:
-        raise Refused("the master on this host does not lead")
+        raise Refused("the master on this host is not the leader")
     copy_unchanged(data_folders(settings)[0], copy)
     facts = verify_registry(settings, copy)
     # The registry may have changed since the first reading.
     if live is not None and registry_facts(live) != facts and registry_facts(read_live() or {}) != facts:
-        raise ValueError("the copy has another registry than the leader")
+        raise ValueError("the registry in the copy differs from the leader's")
     return facts
 
 

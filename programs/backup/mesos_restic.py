@@ -103,9 +103,12 @@ class Repository:
         reason = summarize(errors)
         if "wrong password" in errors:
             secret = f"backup-data-{self.settings['name']}"
-            reason = f"it has another password; decrypt its password-*/password.age, and set it as the secret {secret}"
+            reason = (
+                "the repository has a different password; "
+                f"decrypt its password-*/password.age, and set it as the secret {secret}"
+            )
         elif "unsupported repository version" in errors:
-            reason = f"a newer restic has created it; {UPGRADE}"
+            reason = f"the repository was created by a newer restic; {UPGRADE}"
         elif is_full(errors):
             reason = next(line for line in errors.splitlines() if is_full(line)).strip()[-600:]
             if "SSH_FX_FAILURE" in reason:

@@ -137,7 +137,8 @@ class Backup:
     def explain_apart(self, path: str) -> str:
         target = f"{self.name}@{self.settings['host']}"
         return (
-            f"{path} awaits a restore: it does not continue its snapshots, so its files are saved apart; "
+            f"{path} awaits a restore: its files do not derive from the existing snapshots, "
+            "so they are saved separately; "
             f"run restore --data {self.name} --replace {target}, or accept these files by running backup "
             f"with PULUMI_MESOS_CONFIRM={self.settings['cluster']}:empty:{target}"
         )

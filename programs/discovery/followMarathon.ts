@@ -81,7 +81,7 @@ export function followMarathon(options: FollowOptions): () => void {
         } catch (error) {
             if (signal.aborted) return false;
             const reason = firstLine(error);
-            if (reason !== failure) log(`the last known apps stay in use: ${reason}`);
+            if (reason !== failure) log(`cannot update the list of apps, so the previous list stays in use: ${reason}`);
             failure = reason;
             return false;
         }

@@ -35,7 +35,7 @@ async function findIssuerTrouble({ issuer, caFile }: LoginFile): Promise<string 
         const own = asObject(JSON.parse(text))["issuer"];
         return own === issuer
             ? undefined
-            : `the issuer calls itself ${JSON.stringify(own)}; correct pages.login.issuer`;
+            : `the issuer reports its URL as ${JSON.stringify(own)}; correct pages.login.issuer`;
     } catch (error) {
         if (error instanceof RequestError && error.hasBadCertificate)
             return `the certificate of the issuer ${issuer} is refused (${firstLine(error)}); if it is valid, put its authority into pages.login.ca`;
@@ -83,7 +83,7 @@ const reportRoutes = (socket: string, issuerTrouble: () => string | undefined): 
                 createMetric(
                     "gauge",
                     "issuer_up",
-                    "Whether the issuer answers as it should.",
+                    "Whether the issuer is reachable and reports the configured URL.",
                     issuerTrouble() === undefined,
                 ),
             ];

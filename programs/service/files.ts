@@ -71,7 +71,7 @@ export function readJson(path: string): unknown {
         if (code === "ENOENT") return undefined;
         const fault =
             code === undefined
-                ? "is damaged; restore it from a backup, or delete it to go on without it"
+                ? "is damaged; restore it from a backup, or delete it to continue without its data"
                 : `cannot be read (${code})`;
         throw new Error(`${path} ${fault}`);
     }

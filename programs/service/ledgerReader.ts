@@ -73,7 +73,7 @@ export class LedgerReader {
             .find((name) => withdrawn.has(name));
         if (revived !== undefined)
             throw new LedgerInDoubt(
-                `the store has forgotten that ${revived} was withdrawn; run \`pulumi-mesos build ${build} --withdraw ${revived}\` again`,
+                `the store no longer lists ${revived} as withdrawn; run \`pulumi-mesos build ${build} --withdraw ${revived}\` again`,
             );
         if (ledger.hold !== undefined) throw new LedgerInDoubt(ledger.hold);
         return ledger;

@@ -77,7 +77,7 @@ export async function readParameters<Name extends string>(
         const name = names.find((one) => one === given);
         if (name === undefined)
             refuse(400, `${c.req.path} takes ${names.length === 0 ? "no parameter" : `only ${names.join(" and ")}`}.`);
-        if (typeof value !== "string" || name in values) refuse(400, `Give ${name} once, as a text.`);
+        if (typeof value !== "string" || name in values) refuse(400, `Give ${name} only once, as a string.`);
         values[name] = value;
     }
     return values;

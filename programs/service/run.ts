@@ -155,7 +155,7 @@ async function exitAfterEnd(error: unknown, store: ZooKeeperIdStore): Promise<ne
         await store.clearId();
         exitWith(
             EXIT_STATUS.subscriptionEnded,
-            `${error.message}\nThe id has been removed; the next start is a new framework.`,
+            `${error.message}\nThe id has been removed; the next start registers a new framework.`,
         );
     }
     return exitWith(EXIT_STATUS.subscriptionEnded, messageOf(error));
@@ -167,7 +167,7 @@ function stopOnSignal(
     tasksName: string,
 ): void {
     const stopFramework = (signal: string): void => {
-        logLine(`${signal}: stopping; the ${tasksName} run on`);
+        logLine(`${signal}: stopping; the ${tasksName} keep running`);
         void framework
             .stop()
             .then(() => session.close())

@@ -31,13 +31,13 @@ export const avoidSchema = z
         failures: z.int().min(1).default(3).describe("Consecutive early failures after which a host is avoided."),
         earlySec: secondsSchema
             .default(60)
-            .describe("A task that fails within this time after its start has failed early; seconds."),
+            .describe("A failure within this time after a task's start counts as an early failure; seconds."),
         avoidSec: secondsSchema
             .default(600)
-            .describe("How long a host is avoided the first time; doubled each further time; seconds."),
+            .describe("How long a host is avoided the first time, in seconds. The period doubles each further time."),
         maxAvoidSec: secondsSchema.default(14_400).describe("The longest time that a host is avoided; seconds."),
     })
-    .describe("When a host on which tasks fail gets no further tasks.");
+    .describe("When to stop launching tasks on a host where they keep failing.");
 
 /**
  * Settings of every framework.

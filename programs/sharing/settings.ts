@@ -19,7 +19,7 @@ export const fillingSchema = z
             .min(0)
             .optional()
             .describe(
-                `Time that a worker in the way has to finish its jobs before it is evicted, in seconds. Default: ${DEFAULT_GRACE_SEC}.`,
+                `How long a worker that blocks other work may take to finish its jobs before it is evicted, in seconds. Default: ${DEFAULT_GRACE_SEC}.`,
             ),
     })
     .describe("Roles whose workers fill the site, and are evicted when other work waits for room. Default: none.");

@@ -55,7 +55,7 @@ export class Surveyor {
 
     /** While a scheduler is silent, its work keeps the room that it has, and gets no more. */
     private async readQueue(queue: Queue, nowMs: number): Promise<readonly Waiting[]> {
-        const subject = `what waits in ${queue.title}`;
+        const subject = `the waiting work in ${queue.title}`;
         const waiting = await this.tryRead(subject, queue.read(), nowMs);
         if (waiting !== undefined) this.lastAnswers.set(queue, waiting);
         else if (nowMs - (this.failures.get(subject)?.sinceMs ?? 0) > SILENCE_MS) this.lastAnswers.delete(queue);
@@ -82,6 +82,9 @@ export class Surveyor {
     public listTroubles(nowMs: number): string[] {
         return [...this.failures]
             .filter(([, { sinceMs }]) => nowMs - sinceMs > SILENCE_MS)
-            .map(([subject, { reason }]) => `cannot read ${subject}, so workers may not make room: ${reason}`);
+            .map(
+                ([subject, { reason }]) =>
+                    `cannot read ${subject}, so workers might not give way to waiting work: ${reason}`,
+            );
     }
 }

@@ -213,7 +213,7 @@ export class Yielding {
     public listTroubles(nowMs: number): string[] {
         return this.waits
             .listPaused(nowMs)
-            .map((name) => `${name} has not started although it had room, so no workers leave for it for now`);
+            .map((name) => `${name} has not started although it had room, so for now no more workers give way to it`);
     }
 }
 

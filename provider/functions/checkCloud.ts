@@ -276,7 +276,7 @@ function noteTerms(
             (lacksVolumeQuota ? "the quota of volumes could not be read" : undefined);
         if (reason === undefined || acceptsDoubt === true) return undefined;
         return {
-            reason: `could not check whether the cloud can create its successor: ${reason}`,
+            reason: `could not check whether the cloud can create the replacement machine: ${reason}`,
             fix: `run again when that is resolved; to take the risk, ${adviseConsent(cluster, "unchecked", `project/${project}`)}`,
         };
     }

@@ -27,7 +27,7 @@ export const checkImages =
         const { hosts, images } = args as unknown as CheckImagesArgs;
         const code = `print(json.dumps({"verdicts": probe_images(${toPython(images)})}))`;
         const program = { modules: ["host_image"], code, step: "check images", timeoutSec: 60 } as const;
-        let reason = "the pool has no host to ask";
+        let reason = "the pool has no host to run the check on";
         for (const { host, connection } of hosts)
             try {
                 return (await runOnHost(ssh, host, connection, program)) as Properties;

@@ -40,7 +40,7 @@ async function clearServers(
         const unlisted = await api.getServer(holder);
         if (unlisted?.status !== SOFT_DELETED || !isOwn(unlisted))
             throw new UserError(
-                `the port of ${name} is in use by the server ${holder}, which does not belong to this site\n  fix: if nobody needs it, run \`openstack server delete --force ${holder}\`, then up again`,
+                `the port of ${name} is in use by the server ${holder}, which does not belong to this site\n  fix: if that server is not needed, run \`openstack server delete --force ${holder}\`, then up again`,
             );
     }
     // A running server without this port was not left by an interrupted run.
@@ -57,7 +57,7 @@ async function clearAttachment(api: OpenStack, args: ClearLeftoversArgs, clock: 
     if (!(await isAttached())) return [];
     await api.detachVolume(server, volume).catch((error: unknown) => {
         throw new UserError(
-            `an interrupted run has half attached the volume ${volume}, and it cannot be detached: ${(error as Error).message}\n  fix: replace the machine (${formatCommand("up")} --replace with the URN of its instance); the volume stays`,
+            `an interrupted run has left the volume ${volume} partly attached, and it cannot be detached: ${(error as Error).message}\n  fix: replace the machine (${formatCommand("up")} --replace with the URN of its instance); the volume stays`,
         );
     });
     if (await pollUntil(DETACH_TIMEOUT_SEC, isAttached, (isStill) => !isStill, { clock, pauseMs: 2000 }))

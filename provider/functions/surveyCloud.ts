@@ -45,7 +45,7 @@ export interface Survey {
 }
 
 const IMAGE_FIX =
-    "raise the image's `generation`; with `keepOldImages` in the pool's `autoscale`, only new machines get the new one";
+    "raise the image's `generation`; with `keepOldImages` in the pool's `autoscale`, only new machines get the new image";
 
 async function findLosses(api: OpenStack, args: SurveyArgs): Promise<Map<string, HostFindings["loss"]>> {
     const { identity, cluster } = args;

@@ -114,7 +114,7 @@ export class EmptyQuorumGate {
         const thing = quorumOf(config) === undefined ? config.rollout.tier : "cluster";
         if (!hasConsent(config, "empty", thing) && !hasConsent(config, "empty", "cluster"))
             throw new HostError(config.host, "not started", reason, `${fix}; ${startOver(config.cluster, thing)}`);
-        warn(`starts, because that is confirmed, although ${reason}`);
+        warn(`starts with your consent, although ${reason}`);
     }
 
     /** @param inspected whether hosts have data, as far as that is known already */
@@ -193,7 +193,7 @@ export function explainOrphanedVolumes(
     const old = own.filter((volume) => orphaned.includes(volume.frameworkId));
     if (old.length === 0 || own.some((volume) => volume.frameworkId === frameworkId)) return undefined;
     return [
-        `${id} would start on empty volumes: Marathon has a new framework id, and cannot use those of its old one`,
+        `${id} would start on empty volumes: Marathon has a new framework id, and cannot use the volumes of its old id`,
         ...old.map(formatVolume),
         `fix: ${restoreFix(`-i KEYFILE --replace ${cluster}`)}; ${startOver(cluster, id)}`,
     ].join("\n  ");
@@ -237,7 +237,7 @@ export function findLostSecrets(
     return new HostError(
         first.host,
         "preflight",
-        "this site runs with secrets that the stack does not know: was Pulumi's state lost? Nothing was changed here",
-        `pulumi-mesos adopt -s STACK; or, to regenerate all secrets and lose what runs, ${adviseConsent(first.cluster, "secrets", "cluster")}`,
+        "this site runs with secrets that are not in the stack's state: was Pulumi's state lost? Nothing was changed here",
+        `pulumi-mesos adopt -s STACK; or, to regenerate all secrets and lose the running work, ${adviseConsent(first.cluster, "secrets", "cluster")}`,
     );
 }

@@ -68,8 +68,8 @@ export class UpdateGate {
         return new HostError(
             config.host,
             "preflight",
-            `stopping this server can change Marathon's leader, and the new one would end the serving instances of unfinished updates:${listTexts(updates)}`,
-            "let them finish, or first deploy a working version in an up that changes no server; then run again",
+            `stopping this server can change Marathon's leader, and the new leader would kill the serving instances of apps whose updates are unfinished:${listTexts(updates)}`,
+            "let the updates finish, or first deploy a working version in an up that changes no server; then run again",
         );
     }
 

@@ -16,11 +16,15 @@ interface Waiver {
 const WAIVERS: Readonly<Partial<Record<string, Waiver>>> = {
     ADDRESS_MOVES: { effect: "move", of: "path", purpose: "to change the address all the same" },
     AUTHENTICATION_STEP: { effect: "tasks", of: "path", purpose: "to accept the lockout" },
-    DATA_LEFT_BEHIND: { effect: "data", of: "path", purpose: "to start it with what is in the new place" },
+    DATA_LEFT_BEHIND: {
+        effect: "data",
+        of: "path",
+        purpose: "to start the server with whatever data is in the new location",
+    },
     MASTER_LOG_LOST: {
         effect: "data",
         of: "tier",
-        purpose: "to lose it, and have quotas and weights set again from this file",
+        purpose: "to lose the registry, and have quotas and weights set again from this file",
     },
     MOVE_OUTAGE: { effect: "outage", of: "tier", purpose: "to accept that" },
     PRINCIPAL_IN_USE: { effect: "tasks", of: "path", purpose: "to give up the tasks" },
@@ -29,7 +33,7 @@ const WAIVERS: Readonly<Partial<Record<string, Waiver>>> = {
     ZK_OUTAGE: { effect: "outage", of: "tier", purpose: "to accept that" },
     ZK_SPLIT: { effect: "quorum", of: "tier", purpose: "to take the risk" },
     ZONE_MOVES: { effect: "move", of: "host", purpose: "to move the host all the same" },
-    ZOOKEEPER_USER: { effect: "move", of: "path", purpose: "once the user has them" },
+    ZOOKEEPER_USER: { effect: "move", of: "path", purpose: "once the new user has those permissions" },
 };
 
 /** @returns the issues without a consent, with the one that each needs in its fix */

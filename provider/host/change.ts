@@ -77,8 +77,13 @@ function readContents({ config, seen }: HostJob, request: HostRequest, isInstall
         const data = readContent(content);
         if (data !== undefined) return [[path, data]];
         const fix =
-            "run up again; if this remains, make Pulumi.yaml name the plugin of the package that the program imports";
-        throw new HostError(config.host, "files", `${path} was planned by another version than the plugin's`, fix);
+            "run up again; if the error persists, point Pulumi.yaml at the plugin of the package that the program imports";
+        throw new HostError(
+            config.host,
+            "files",
+            `${path} was planned by a version of pulumi-mesos that differs from the plugin's`,
+            fix,
+        );
     });
 }
 

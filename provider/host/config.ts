@@ -191,7 +191,11 @@ export function planRestarts(before: HostConfigInputs, after: HostConfigInputs):
         .filter(({ sha256 }) => !before.artifacts.some((old) => old.sha256 === sha256))
         .map(describeArtifact);
     const hasNewDriver = before.driver !== undefined && after.driver !== undefined && before.driver !== after.driver;
-    const installed = [...newPackages, ...newArtifacts, ...(hasNewDriver ? ["the HTTP driver, if it uses that"] : [])];
+    const installed = [
+        ...newPackages,
+        ...newArtifacts,
+        ...(hasNewDriver ? ["the HTTP driver, if the service uses it"] : []),
+    ];
     return Object.entries(after.units).flatMap(([unit, { active, restartOn }]) => {
         const files = restartOn.filter(
             (path) => !isSameContent(before.files[path]?.content, after.files[path]?.content),

@@ -55,15 +55,15 @@ const programs: Readonly<Record<Program, { readonly title: string; readonly fix:
     },
     marathon: {
         title: "Marathon",
-        fix: "give `marathon` an image or a tarball that you have (docs/systems.md#marathon-and-metronome), or remove it: the site then runs no apps, pods, notebooks or release builds, but all its other work",
+        fix: "give `marathon` an image or a tarball that you have (docs/systems.md#marathon-and-metronome), or remove it: the site then runs everything except apps, pods, notebooks and release builds",
     },
     metronome: {
         title: "Metronome",
-        fix: "give `metronome` a tarball that you have (docs/systems.md#marathon-and-metronome), or remove it and `jobs`: the site then runs no scheduled jobs, but all its other work",
+        fix: "give `metronome` a tarball that you have (docs/systems.md#marathon-and-metronome), or remove it and `jobs`: the site then runs everything except scheduled jobs",
     },
     node: {
         title: "Node.js",
-        fix: "the site's own programs need it, and the system's is too old: set `nodejs` to a mirror or to a file of yours",
+        fix: "the site's own programs need Node.js, and the system's version is too old: set `nodejs` to a mirror or to a file of yours",
     },
 };
 

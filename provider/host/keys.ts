@@ -85,7 +85,7 @@ export class AuthorizedKeysFile {
             this.host,
             STEP,
             `this run logs in with the key of ${own.name}, ${fingerprintOf(own.key)}, and would lock itself out by removing it`,
-            "keep it in ssh.authorizedKeys for now, and remove it in a run that logs in with another declared key",
+            "keep the key in ssh.authorizedKeys for now, and remove it in a run that logs in with another declared key",
         );
     }
 

@@ -66,7 +66,7 @@ function checkVolume({ volume }: HostConfigInputs, seen: VolumeState | undefined
         ];
     if (seen.state !== "foreign") return [];
     return [
-        `the data volume ${volume.id} contains other data and is not formatted: ${seen.detail}; wipe it yourself (wipefs -a) or remove dataVolume`,
+        `the data volume ${volume.id} contains other data, so it will not be formatted: ${seen.detail}; wipe it yourself (wipefs -a) or remove dataVolume`,
     ];
 }
 
@@ -109,7 +109,7 @@ export function findPreflightWarnings(config: HostConfigInputs, seen: Observatio
         );
     if (service.kind === "mesosAgent" && service.resources.memMiB > memMiB)
         warnings.push(
-            `the pool ${service.pool} offers ${service.resources.memMiB} MiB of memory, but the host has only ${memMiB}, so the kernel may kill tasks that keep their limits; lower resources.memMiB, and leave some for the system`,
+            `the pool ${service.pool} offers ${service.resources.memMiB} MiB of memory, but the host has only ${memMiB}, so the kernel may kill tasks that stay within their limits; lower resources.memMiB, and leave some for the system`,
         );
     return [...warnings, ...findSystemWarnings(config, seen)];
 }

@@ -32,7 +32,7 @@ export interface Finding {
 /** Includes the download of the package lists. */
 const TIMEOUT_SEC = 600;
 
-const KEY_FIX = "give that repository its publisher's current key; for Mesos, in `distribution.key`";
+const KEY_FIX = "configure the publisher's current key for that repository; for Mesos, set `distribution.key`";
 const SOURCE_FIX =
     "check the names and versions, and that the host's `distribution` is made for its system (docs/systems.md)";
 
@@ -56,7 +56,7 @@ function explainPackages({ packages }: Installation, simulation: Simulation): Fi
             return {
                 level: "fault",
                 text: `installing ${names} would remove ${simulation.packages.join(", ")}`,
-                fix: `if the host can do without, run there or in its \`setup\`: dpkg --remove ${simulation.packages.join(" ")}`,
+                fix: `if the host does not need these packages, run on the host or in its \`setup\`: dpkg --remove ${simulation.packages.join(" ")}`,
             };
         case "fails": {
             const reason = hideUrlCredentials(simulation.reason).replaceAll("\n", "\n    ");

@@ -64,14 +64,15 @@ function checkMesosAddress({ service, connection }: HostConfigInputs, { system }
     const result = found.address ?? found.first;
     const fault = result === null ? "cannot resolve its own name" : `resolves its own name to ${result}`;
     return [
-        `the host ${fault}, so Mesos cannot listen where others look for it; add its address for ${connection.address} to DNS or to its /etc/hosts, or use the IP address as \`address\``,
+        `the host ${fault}, so Mesos cannot listen on the address that other hosts connect to; add its address for ${connection.address} to DNS or to its /etc/hosts, or use the IP address as \`address\``,
     ];
 }
 
 export const describeLackedAddress = (address: string, { all }: HostAddresses): string =>
     `no interface of the host has its address ${address}${all.length === 0 ? "" : ` (it has ${all.join(", ")})`}`;
 
-export const ADDRESS_FIX = "write an interface's address as `address`, and one that only SSH uses as `ssh.address`";
+export const ADDRESS_FIX =
+    "set `address` to the address of one of the host's interfaces, and put an address that only SSH uses in `ssh.address`";
 
 function checkOwnAddress({ connection }: HostConfigInputs, { system }: Observation): string[] {
     if (system?.addresses?.lacksOwn !== true) return [];

@@ -35,7 +35,7 @@ export function refuseCollisions(config: HostConfigInputs, seen: Observation): v
             host,
             "preflight",
             `${server.unit ?? `process ${server.pid}`} already runs, and cannot be taken over as declared:\n    ${conflicts.join("\n    ")}`,
-            "declare it as it runs, and change it after the takeover; pulumi-mesos init NAME --from-hosts writes such a stack file",
+            "declare it with its current settings, and change it after the takeover; pulumi-mesos init NAME --from-hosts writes such a stack file",
         );
 }
 

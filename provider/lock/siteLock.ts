@@ -23,7 +23,7 @@ const REFUSED_RETRY_TICKS = 300;
 export class SiteLocked extends UserError {
     public constructor(public readonly holder: Holder) {
         super(
-            `the site is locked by ${describeHolder(holder)}\n  fix: run this again when that has ended, or set ${WAIT_VARIABLE}=SECONDS to wait for it. In an emergency, stop it: pulumi-mesos unlock --force`,
+            `the site is locked by ${describeHolder(holder)}\n  fix: run this again when that command has ended, or set ${WAIT_VARIABLE}=SECONDS to wait for it. In an emergency, stop it: pulumi-mesos unlock --force`,
         );
     }
 }
@@ -218,7 +218,7 @@ export class SiteLock {
         const reason = this.isHeld ? this.findLoss() : undefined;
         if (reason !== undefined) {
             this.loss = new UserError(
-                `stopping: the site's lock ${reason}\n  fix: pull what others have deployed, and run the command again; it continues from what it finds`,
+                `stopping: the site's lock ${reason}\n  fix: pull the changes that others have deployed, and run the command again; it resumes from the site's current state`,
             );
             void this.release();
             for (const listener of this.listeners) listener(this.loss.message);

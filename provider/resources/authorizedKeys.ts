@@ -103,7 +103,8 @@ export function authorizedKeysType(ssh: Ssh): ResourceType {
             if (kept !== undefined)
                 context.log("warning", `${file.host}: the key of ${kept} stays, because this run logs in with it`);
         });
-        for (const error of errors.values()) context.log("warning", `the team's keys stay on ${firstLine(error)}`);
+        for (const error of errors.values())
+            context.log("warning", `the team's keys could not be removed from ${firstLine(error)}`);
     }
 
     /** One host stands for all. A preview works without a way to it. */

@@ -62,7 +62,10 @@ export function backupAccessType(ask = askStore): ResourceType {
     /** A store that is down must hold up neither a restore nor a site that runs. */
     const tryToApply = (properties: Properties, context: Context): Promise<Properties> =>
         apply(properties).catch((error: unknown) => {
-            context.log("warning", `the store does not allow new keys yet, so run up again: ${firstLine(error)}`);
+            context.log(
+                "warning",
+                `the new keys could not be authorized on the backup store, so run up again: ${firstLine(error)}`,
+            );
             return { hostKeys: context.outputs?.["hostKeys"] ?? [], [GATE]: "" };
         });
 
@@ -104,7 +107,7 @@ export function backupAccessType(ask = askStore): ResourceType {
             // The site may have been rebuilt in another stack, whose hosts have the same keys.
             if (inputs.grants.some(({ mode }) => mode !== "read")) return;
             await ask({ ...inputs, grants: [] }, false).catch((error: unknown) =>
-                context.log("warning", `the store still allows these keys: ${firstLine(error)}`),
+                context.log("warning", `the keys could not be revoked on the backup store: ${firstLine(error)}`),
             );
         },
     };

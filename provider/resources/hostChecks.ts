@@ -29,7 +29,7 @@ function checkZone(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
             {
                 value: to,
                 allowed: from,
-                fix: "give a list for new hosts the number that it begins at, zone: { 1: [...], N: [...] }",
+                fix: "give new hosts their own list of zones, under the number of the first new host: zone: { 1: [...], N: [...] }",
             },
         ),
     ];

@@ -108,7 +108,7 @@ class Boot {
                 host,
                 "boot",
                 `the machine did not boot within ${BOOT_TIMEOUT_SEC} s: ${this.problem}`,
-                `look at its console: openstack console log show ${host}; the administrators' networks in firewall.admins must include this machine`,
+                `look at its console: openstack console log show ${host}; the administrators' networks in firewall.admins must include the machine that runs Pulumi`,
             );
         const options = { pauseMs: PAUSE_MS, clock: this.dependencies.clock };
         return waitFor(() => this.probeBoot(), BOOT_TIMEOUT_SEC - this.elapsedSec, createError, options);
@@ -155,7 +155,10 @@ class Boot {
         this.answeringSinceSec ??= this.elapsedSec;
         if (this.elapsedSec - this.answeringSinceSec < CONSOLE_TIMEOUT_SEC) return;
         this.keys = keys;
-        this.log("warning", "the console shows no host keys; those of the first contact are recorded");
+        this.log(
+            "warning",
+            "the console shows no host keys; the keys from the first SSH connection are recorded instead",
+        );
     }
 
     private async hasBooted(): Promise<boolean> {

@@ -60,7 +60,7 @@ async function previewCreation(step: DefinitionStep, warnOfTakeOver: () => void)
     if (JSON.stringify(definition).includes(UNKNOWN))
         return {
             restartedTasks: 0,
-            text: "exists already: up takes it over only if its definition turns out the same",
+            text: "exists already: up takes it over only if the declared definition turns out to match the running one",
         };
     // One with volumes may be about to be replaced, and is then deleted first.
     if (isResident(live) || isResident(definition))

@@ -300,7 +300,7 @@ export class MarathonDeployer {
             return;
         }
         log(
-            `runs ${present} instances of the serving version for a time, so that none ends before a new one is healthy`,
+            `temporarily runs ${present} instances of the serving version, so that none is killed before a new instance is healthy`,
         );
         // Even if this does not finish, the declared definition follows.
         await this.send(interim, live);
@@ -322,7 +322,7 @@ export class MarathonDeployer {
         const kept = present === serving ? declared : present;
         // Otherwise each update that finds no agent would add an instance.
         if (!canExceedCount(definition) || kept > declared + 1) return this.stopFirst(declared - 1, definition, found);
-        this.options.log("starts one more instance for a time, so that enough stay healthy");
+        this.options.log("temporarily adds an instance, so that enough instances stay healthy");
         const larger = withInstances(definition, kept + 1);
         const outcome = await (kept < present ? this.stopFirst(kept, larger, found) : this.send(larger, found));
         if (outcome.kind === "gone" || outcome.kind === "superseded") return outcome;

@@ -30,7 +30,7 @@ export function describeKept(id: string, failure: Failure): string {
 }
 
 export const KEPT_RISK =
-    "\n  if Marathon's leader changes meanwhile, it ends old instances that still serve\n  fix: deploy a working version now; `onFailure: rollBack` does that by itself";
+    "\n  if Marathon's leader changes meanwhile, the new leader kills old instances that are still serving\n  fix: deploy a working version now; `onFailure: rollBack` does that automatically";
 
 export function describeRollback(id: string, failure: Failure, rollback: Outcome): string {
     const end =

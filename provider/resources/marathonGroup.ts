@@ -91,7 +91,10 @@ export function marathonGroupType(dependencies: MarathonDependencies): ResourceT
             if (failures.length > 0 || !Array.isArray(members)) return failures;
             const undeclared = await findUndeclared(inputs, members);
             if (undeclared.length > 0)
-                context.log("warning", `${groupId}: runs, but is not declared, and stays: ${undeclared.join(", ")}`);
+                context.log(
+                    "warning",
+                    `${groupId}: these members are not declared, and are left running: ${undeclared.join(", ")}`,
+                );
             return [];
         },
 

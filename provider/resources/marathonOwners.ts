@@ -44,7 +44,7 @@ export function withOwnerCheck(dependencies: MarathonDependencies, type: Resourc
             if (owner === undefined) return result;
             if (previous === undefined || type.diff(previous, result.inputs, context).changes.length > 0)
                 return { failures: refuseUnless(false, describeRefusal(id, owner)) };
-            const fix = `remove it from one of the two, which leaves it running (${MANUAL})`;
+            const fix = `remove it from one of the two stacks, which leaves it running (${MANUAL})`;
             context.log(
                 "warning",
                 `${id} belongs to ${nameOwner(owner)}, but this stack declares it too\n  fix: ${fix}`,

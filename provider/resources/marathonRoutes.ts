@@ -88,7 +88,7 @@ export async function checkRoutes(
         const wanting = listClaims(apps, facts).get(address) ?? [];
         const holder = wanting.includes(id) ? undefined : wanting.find((app) => !balancers.sharesWith.includes(app));
         if (holder === undefined) return [];
-        return `the load balancers serve ${holder} at ${address}, and it stays with that app\n  fix: choose another port or host name, or take it from ${holder} first`;
+        return `the load balancers serve ${holder} at ${address}, and that app keeps the address\n  fix: choose another port or host name, or take it from ${holder} first`;
     });
     const reasons = [...(instancesOf(definition) === 0 ? [] : refusals), ...conflicts];
     return refuseUnless(reasons.length === 0, reasons.map((reason) => `${id}: ${reason}`).join("\n"));

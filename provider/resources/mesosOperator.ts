@@ -132,7 +132,7 @@ export function mesosQuotaType({ connectMasters }: OperatorDependencies): Resour
         // Mesos 1.8 knows the call, but does not implement it.
         const fix = message.includes("HTTP 501")
             ? "quotas need Mesos 1.9 or newer"
-            : "limits below what the role uses and guarantees above what the agents have are refused";
+            : "Mesos refuses a limit below the role's current usage, and a guarantee above the agents' total resources";
         throw new UserError(`quota of role ${formatValue(role)}: ${message}\n  fix: ${fix}`);
     }
 

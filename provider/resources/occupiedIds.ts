@@ -7,7 +7,7 @@ import { formatNames } from "../../common/wording";
 /** @param fields those that differ. Their values may be passwords */
 export const describeOtherDefinition = (subject: string, fields: readonly string[]): string =>
     `${subject} exists already, with another ${formatNames(fields)}; it was not changed\n` +
-    "  fix: if it is somebody else's, choose another id. Otherwise declare it as it runs, and change it in a later run: pulumi-mesos capture writes its file once you have moved yours away. Or delete it on the server";
+    "  fix: if it belongs to someone else, choose another id. Otherwise declare it with its current definition, and change it in a later run: move your file away, and pulumi-mesos capture writes a file with that definition. Or delete it on the server";
 
 interface Running {
     readonly apps: readonly App[];

@@ -97,7 +97,7 @@ export function withPresentServer(
                 const [former, now] = [recorded, inputs].map((one) => listAddresses(one).join(", "));
                 context.log(
                     "warning",
-                    `${id} was not deleted: ${former} does not answer, and ${now} does not have it as recorded\n  fix: if it still exists, delete it on its server`,
+                    `${id} was not deleted: ${former} does not answer, and ${now} has nothing that matches the stack's record of it\n  fix: if it still exists, delete it on its server`,
                 );
             } catch (error) {
                 if (!isLoginRefused(error)) throw error;

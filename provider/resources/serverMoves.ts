@@ -54,7 +54,10 @@ export function withServerMoves(connections: Connections, server: ServerName, ty
             if (!hasMoved(before, after)) return type.update(id, before, after, preview, context);
             const [former, now] = [before, after].map((inputs) => listAddresses(inputs).join(", "));
             if (preview && !(await connections.isServing(server, after))) {
-                context.log("warning", `${id}: ${now} does not answer; if that server lacks it, up creates it there`);
+                context.log(
+                    "warning",
+                    `${id}: ${now} does not answer; if the resource is missing on that server, up creates it there`,
+                );
                 if (type.diff(before, after, context).changes.length === 0)
                     return { id, outputs: context.outputs ?? {} };
             } else if (await isOtherServer(id, before, after, context)) {

@@ -61,7 +61,9 @@ function admitDeletion(inputs: Inputs): void {
     if (endsWithMachine !== true || isRestoring() || findMachineData(cluster) !== undefined) return;
     const data = { name, host: place.host, path };
     if (!hasConsent(inputs, "data", nameData(data)))
-        throw new UserError(`${formatDataLoss(data)}, if that is removed too\n  fix: ${adviseOnData(cluster, [data])}`);
+        throw new UserError(
+            `${formatDataLoss(data)}, if the machine is removed too\n  fix: ${adviseOnData(cluster, [data])}`,
+        );
 }
 
 /** One arrival of the data on its host. */
@@ -159,7 +161,7 @@ class Move {
             const snapshot =
                 dateMs === undefined ? "its last snapshot, if there is one" : `its snapshot of ${describeDate(dateMs)}`;
             const choice = hasFiles ? `. If the files on ${place.host} are newer, up asks you to choose` : "";
-            this.warn(`${loss}, so ${place.host} gets ${snapshot}; what was done since then is lost${choice}`);
+            this.warn(`${loss}, so ${place.host} gets ${snapshot}; any later changes are lost${choice}`);
         } else if (hasFiles) this.allowOwnFiles(loss);
         else this.allowEmpty(loss);
     }
@@ -219,7 +221,7 @@ class Move {
         const snapshot = `the snapshot ${id} of ${describeDate(dateMs)}`;
         if (newerFiles === undefined) {
             this.warn(
-                `${loss}, so ${place.host} has got ${snapshot}${former && `; its former files are in ${former}`}`,
+                `${loss}, so ${place.host} has received ${snapshot}${former && `; its former files are in ${former}`}`,
             );
             return true;
         }
@@ -251,7 +253,7 @@ class Move {
         await this.target.claimSeries(backup).catch((error: unknown) => {
             this.context.log(
                 "warning",
-                `the store does not know of this move until the next backup: ${firstLine(error)}`,
+                `this move will not be recorded in the backup store until the next backup: ${firstLine(error)}`,
             );
         });
     }

@@ -27,7 +27,7 @@ export function zookeeperOwnerType(client: ZooKeeperClient): ResourceType {
             return await client.takeOwnership({ servers, path, route: connection }, owner, formerOwners);
         } catch (error) {
             throw new UserError(
-                `${path} in ZooKeeper cannot be restricted to its owner: ${(error as Error).message}\n  fix: see that all of its servers have the current password (${formatCommand("refresh")}), then run up again`,
+                `${path} in ZooKeeper cannot be restricted to its owner: ${(error as Error).message}\n  fix: make sure that all of its servers have the current password (${formatCommand("refresh")}), then run up again`,
             );
         }
     }
@@ -42,7 +42,10 @@ export function zookeeperOwnerType(client: ZooKeeperClient): ResourceType {
         async update(id, before, properties, preview, context) {
             const changed = preview ? 0 : await claimNodes(properties, [parseInputs(before).owner]);
             if (changed > 0)
-                context.log("info", `${context.name}: the previous password no longer opens ${changed} nodes of ${id}`);
+                context.log(
+                    "info",
+                    `${context.name}: the previous password no longer gives access to ${changed} nodes of ${id}`,
+                );
             return { id, outputs: {} };
         },
         async read(id, properties, outputs, context) {
@@ -54,7 +57,10 @@ export function zookeeperOwnerType(client: ZooKeeperClient): ResourceType {
                     return true;
                 });
             if (isSoleOwner) return { id, inputs: properties, outputs };
-            context.log("warning", `${context.name}: ${path} is also open to another password than its owner's`);
+            context.log(
+                "warning",
+                `${context.name}: ${path} is also accessible with a password other than its owner's`,
+            );
             return { id, inputs: { ...properties, owner: { ...owner, secret: "" } }, outputs };
         },
         async delete(id, properties, _outputs, context) {

@@ -174,7 +174,7 @@ export class AgentDrainer {
         const client = this.connect(host.config);
         let checkedMs = this.clock.now();
         const isDrained = async (): Promise<true | undefined> => {
-            endWaitIfCancelled(`Mesos goes on draining ${host.host}`);
+            endWaitIfCancelled(`Mesos continues to drain ${host.host}`);
             // A change of leader or a lost answer does not end a drain.
             const agents = await client.listAgents().catch(() => undefined);
             const now = agents?.find(({ id }) => id === agentId);

@@ -45,10 +45,10 @@ export function previewAgentChange(config: HostConfigInputs, before: HostConfigI
     const lines = describeRestarts(config, before, ` in place${together}, tasks keep running`);
     if (drained && !wasDrained) {
         const tasks = config.marathon === undefined ? "its" : "services start elsewhere first, other";
-        lines.push(`drains: ${tasks} tasks have up to ${drainGraceSec} s to end, and no new ones come`);
+        lines.push(`drains: ${tasks} tasks have up to ${drainGraceSec} s to end, and no new tasks start`);
     }
-    if (wasDrained && !drained) lines.push("takes tasks again (it is drained)");
+    if (wasDrained && !drained) lines.push("takes tasks again (it is currently drained)");
     else if (!drained && config.removalBegun !== before.removalBegun)
-        lines.push("takes tasks again (its removal has begun)");
+        lines.push("takes tasks again (an earlier run began to remove it)");
     return joinPreview(lines);
 }

@@ -207,7 +207,9 @@ export class AgentStrategy implements Strategy {
         const agent = await this.waitForAgent(host, () => true);
         const waitMs = await this.missedPings.findWaitMs(this.connect(host.config), host.host, agent);
         if (waitMs === 0) return;
-        host.info(`has missed pings: waits ${Math.round(waitMs / 1000)} s to see that the masters keep it`);
+        host.info(
+            `has missed pings: waits ${Math.round(waitMs / 1000)} s to check that the masters do not drop the agent`,
+        );
         await this.clock.sleep(waitMs);
     }
 
@@ -275,8 +277,8 @@ export class AgentStrategy implements Strategy {
             return { service: planned, drift: [] };
         const { drained, ...active } = planned;
         return drained === true
-            ? { service: active, drift: ["the master gives it tasks, although it is declared drained"] }
-            : { service: { ...active, drained: true }, drift: ["the master gives it no tasks: it was drained"] };
+            ? { service: active, drift: ["the agent is active, although it is declared drained"] }
+            : { service: { ...active, drained: true }, drift: ["the agent gets no tasks: it was drained"] };
     }
 
     public async prepareRemoval(leaving: readonly PreparedHost[]): Promise<ReadonlyMap<string, Error>> {

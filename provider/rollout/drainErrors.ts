@@ -22,7 +22,7 @@ export function drainError(host: string, agentId: string, timeoutSec: number, ta
         host,
         "drain",
         `agent ${agentId} still has ${tasks.length} task${tasks.length === 1 ? "" : "s"} after ${timeoutSec} s: ${named.join(", ")}${more}`,
-        `see that ${first.framework} ends them, or acknowledges their end, then run again; if the framework is gone for good: TEARDOWN of its id`,
+        `make sure that ${first.framework} ends them, or acknowledges their end, then run again; if the framework is gone for good, call TEARDOWN with its id`,
     );
 }
 

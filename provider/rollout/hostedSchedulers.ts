@@ -63,8 +63,8 @@ export async function endOwnTasks(
         throw new HostError(
             host.host,
             "drain",
-            `${first.framework} has not acknowledged the end of ${formatNames(left.map(({ id }) => id))}, and could not return during a drain`,
-            "let it start again: undo the change, if any, and run up --refresh; then repeat this command",
+            `${first.framework} has not acknowledged the end of ${formatNames(left.map(({ id }) => id))}, and its scheduler, which runs on this agent, could not restart during a drain`,
+            "let the scheduler start again: undo the change, if any, and run up --refresh; then repeat this command",
         );
 }
 

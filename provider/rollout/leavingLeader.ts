@@ -69,7 +69,9 @@ export class LeavingLeader {
         const all = leaving.filter(({ host }) => isServing(roles.get(host)));
         const restarted = [all, [leader]].find(({ length }) => countServing(roles) - length >= quorum);
         if (restarted === undefined) return;
-        info(`restarts ${restarted.map(({ host }) => host).join(", ")}, so that a member that stays takes the lead`);
+        info(
+            `restarts ${restarted.map(({ host }) => host).join(", ")}, so that one of the remaining members becomes the leader`,
+        );
         await Promise.all(restarted.map((one) => restartMember(this.ssh, one)));
         const isSettled = (now: Roles): boolean =>
             [...now.values()].includes("leader") && countServing(now) >= countServing(roles);

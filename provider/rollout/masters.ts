@@ -52,7 +52,8 @@ const findLeader = (healths: Healths): [string, MasterHealth] | undefined =>
 export class MasterQuorum implements QuorumService {
     public readonly title = "the Mesos masters";
     public readonly needsKnownLeader = false;
-    public readonly symptom = "the master did not recover its registry under a leader with all agents back";
+    public readonly symptom =
+        "the master did not become healthy (registry recovered, leader elected, all agents registered again)";
 
     public constructor(
         private readonly connect: (config: HostConfigInputs) => MesosClient,
@@ -122,7 +123,7 @@ export class MasterQuorum implements QuorumService {
             return undefined;
         // A leader that has reported its agents before must do so again.
         if (leaderHealth.rejectsCredential === true && (baseline === 0 || config.previous?.operator !== undefined))
-            return `stands by, registry recovered; ${leader ?? ""} leads, with another password until its turn`;
+            return `stands by, registry recovered; ${leader ?? ""} leads, and has a different password until it is updated`;
         const { activeAgents } = leaderHealth;
         if (activeAgents < baseline) return undefined;
         const agents = `${activeAgents} agent${activeAgents === 1 ? "" : "s"} active`;

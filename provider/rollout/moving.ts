@@ -91,7 +91,9 @@ class Move {
         if (batchSize === 0 || outgrowsGroups(running.definition as App, declared + 1, facts)) {
             // The previous drain may have ended one of its instances just now.
             if (batchSize > 0) await this.waitForInstances({});
-            this.agent.info(`${id} ends here before it starts elsewhere: it allows no additional instances`);
+            this.agent.info(
+                `${id} is stopped on this agent before it starts elsewhere: it allows no additional instances`,
+            );
             return;
         }
 
@@ -140,7 +142,7 @@ class Move {
      */
     private async scaleBack(tasks: readonly string[], declared: number, areReplaced: boolean): Promise<boolean> {
         const { kind, id } = this.placed;
-        let failure = "Marathon has not reduced their number";
+        let failure = "Marathon has not scaled it back down";
         for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++)
             try {
                 const scaled = await this.readRunning();

@@ -109,5 +109,5 @@ export function explainRemovalRefusal(
     const alive = staying.filter((name) => serving.has(name)).length;
     const needed = Math.floor(members.length / 2) + 1;
     if (staying.length === 0 || alive >= needed) return undefined;
-    return `of ${members.length} members ${alive} would be left serving (${staying.join(", ")}), ${needed} are needed for a quorum`;
+    return `only ${alive} of ${members.length} members would still be serving (remaining: ${staying.join(", ")}), but ${needed} are needed for a quorum`;
 }

@@ -216,7 +216,7 @@ export class QuorumStrategy implements Strategy {
         throw new HostError(
             host,
             "quorum",
-            `${leader}, which leaves, is the leader: the members that stay would not follow a leader that is missing in their configuration`,
+            `${leader} is being removed, but is the leader: the remaining members would not follow a leader that is missing from their configuration`,
             `let another member lead (on ${leader}: systemctl restart zookeeper), then run again`,
         );
     }

@@ -72,7 +72,7 @@ async function inspectDeparture(removal: Removal, request: PendingRequest): Prom
     if (!(seen instanceof Error)) return createDeparture(request, seen);
     // A failed `up` may have replaced the machine already.
     const isGone = seen instanceof HostError && seen.hasOtherHostKey && config.machine !== undefined;
-    if (isGone) info("its machine is gone, and another one answers there: there is nothing to remove");
+    if (isGone) info("its machine is gone, and a different machine answers at its address: there is nothing to remove");
     // A virtual machine is deleted after its services.
     const isHarmless = isLockedOut || config.machine !== undefined;
     const isReplaced = isHarmless && seen instanceof HostUnreachableError && (await isAnyReachable(tools, successors));

@@ -27,7 +27,7 @@ export function watchRestarts(ssh: Ssh, config: HostConfigInputs, clock: Clock =
         for (const [index, unit] of units.entries()) {
             const restarts = (counts[index] ?? 0) - (first[index] ?? 0);
             if (restarts >= MAX_RESTARTS)
-                throw healthError(config, `${unit} ends after each start, and was restarted ${restarts} times`);
+                throw healthError(config, `${unit} exits after each start, and was restarted ${restarts} times`);
         }
     };
 }

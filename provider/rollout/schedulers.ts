@@ -116,7 +116,9 @@ export class SchedulerStrategy implements Strategy {
     private async restartLeaving({ config: { leaving = [] }, info, warn }: PreparedHost): Promise<void> {
         const { ssh } = this;
         if (ssh === undefined) return;
-        info(`restarts ${leaving.map(({ host }) => host).join(", ")}, which may lead with the old password`);
+        info(
+            `restarts ${leaving.map(({ host }) => host).join(", ")}, which could be the leader and still use the old password`,
+        );
         await Promise.all(
             leaving.map((member) => restartMember(ssh, member).catch((error: unknown) => warn(firstLine(error)))),
         );
@@ -134,7 +136,7 @@ export class SchedulerStrategy implements Strategy {
             await shareZooKeeperState(this.zookeeper, host);
             const health = address && (await this.readHealth(config, address));
             if (!health) return undefined;
-            problem = "it knows no leader";
+            problem = "it reports no leader";
             if (health.isRefused === true && mayLeaverLead) {
                 mayLeaverLead = false;
                 await this.restartLeaving(host);
@@ -230,7 +232,7 @@ export class SchedulerStrategy implements Strategy {
         try {
             for (const { id } of this.ending.frameworks) {
                 await this.mesos(config).tearDownFramework(id);
-                host.info(`framework ${id} is ended`);
+                host.info(`framework ${id} was torn down`);
             }
             if (config.stateOwner !== undefined) {
                 await this.zookeeper.removeSubtree(

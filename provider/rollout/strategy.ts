@@ -138,7 +138,7 @@ export function waitForHost<T>(
     const probeOrFail = async (): Promise<T | undefined> => {
         const value = await probe();
         if (value !== undefined) return value;
-        endWaitIfCancelled(`${config.host} has its change, but is not healthy yet`);
+        endWaitIfCancelled(`${config.host} has been changed, but is not healthy yet`);
         await checkRestarts?.();
         return undefined;
     };

@@ -13,4 +13,4 @@ const ROLE_TITLES: Readonly<Record<Role, string>> = {
 export const describeTurn = (fact: TurnFact): string =>
     fact.kind === "turn"
         ? `turn ${fact.turn} of ${fact.turns}, ${ROLE_TITLES[fact.role]}`
-        : "one at a time, followers first, the leader last (no member says that it leads)";
+        : "one at a time, followers first, the leader last (no member reports being the leader)";

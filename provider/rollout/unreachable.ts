@@ -6,7 +6,7 @@ import { serviceKinds } from "../../site/serviceKinds";
 import type { HostConfigInputs } from "../host/config";
 
 export const MEMBER_FIX =
-    "bring the members that are down back, or put another host in the place of one (docs/runbooks/masters.md#replace), then run again";
+    "bring back the members that are down, or replace one with another host (docs/runbooks/masters.md#replace), then run again";
 
 /** The members of a quorum change together: one that came back with its old settings could break it. */
 export const unreachableMemberError = ({ host, step, reason }: HostUnreachableError): HostError =>
@@ -96,7 +96,7 @@ export function describePending(
     const lines = [`${config.host}: the change of ${config.rollout.tier} stays pending: ${reason}`];
     if (before !== undefined && missesCredentials(before, config))
         lines.push(
-            "it misses new secrets, certificates or addresses, and may be unable to rejoin the site without them",
+            "it has not received the new secrets, certificates or addresses, and may be unable to rejoin the site without them",
         );
     const step = config.offline === true ? "remove its `offline` mark and run up" : "run up";
     return [...lines, `fix: when the host is back, ${step}`].join("\n  ");

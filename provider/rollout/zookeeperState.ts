@@ -47,7 +47,7 @@ export async function shareZooKeeperState(
         throw new HostError(
             host,
             "ZooKeeper",
-            `${now.path} cannot be opened to the new password: ${(error as Error).message}`,
+            `cannot give the new password access to ${now.path}: ${(error as Error).message}`,
             "bring the ensemble back, then run again",
         );
     });
@@ -64,7 +64,7 @@ export async function lockOutFormerServers(client: ZooKeeperClient, successor: H
     const { servers, path, owner } = owned;
     await client.takeOwnership({ servers, path, route: successor.connection }, owner).catch((error: unknown) => {
         throw new UserError(
-            `${path} in ZooKeeper cannot be closed to its former servers: ${firstLine(error)}\n  fix: bring the ensemble back, then run again`,
+            `cannot revoke the former servers' access to ${path} in ZooKeeper: ${firstLine(error)}\n  fix: bring the ensemble back, then run again`,
         );
     });
     return true;
@@ -87,10 +87,10 @@ export async function closeZooKeeperState(
     const { servers, path, owner } = owned;
     try {
         const count = await client.takeOwnership({ servers, path, route: config.connection }, owner);
-        if (count > 0) info(`the previous password no longer opens ${count} nodes of ${path}`);
+        if (count > 0) info(`the previous password no longer gives access to ${count} nodes of ${path}`);
     } catch (error) {
         warn(
-            `the previous password still opens ${path} in ZooKeeper: ${firstLine(error)}\n  fix: make sure that the stack file has a section \`secrets\`, even an empty one, and run up again`,
+            `the previous password still gives access to ${path} in ZooKeeper: ${firstLine(error)}\n  fix: make sure that the stack file has a section \`secrets\`, even an empty one, and run up again`,
         );
     }
 }
