@@ -40,7 +40,7 @@ export class UpProgress implements RunView {
     private readonly explainCancellation = (): void => {
         this.isCancelled = true;
         this.print(
-            "Cancelling: changes under way will finish, and waits end now. A second Ctrl-C would leave those changes unrecorded.",
+            "Cancelling: changes under way will finish, but up stops waiting now. A second Ctrl-C would leave those changes unrecorded.",
         );
     };
 

@@ -227,4 +227,4 @@ export const clusterOption = () => new Option("--cluster <NAME>", "the site, if 
 
 /** For verbs whose argument is the name of one of several kinds of thing. */
 export const kindOption = <Kinds extends readonly string[]>(kinds: Kinds) =>
-    new Option("--kind <KIND>", "what is meant, where several have the name").choices(kinds);
+    new Option("--kind <KIND>", "the kind of object, if the name is ambiguous").choices(kinds);

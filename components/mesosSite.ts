@@ -212,7 +212,7 @@ export class MesosSite extends pulumi.ComponentResource {
         this.#plan ??= this.#planEarly();
         if (this.#plan !== undefined) return this.#plan;
         throw new pulumi.RunError(
-            `\`${field}\` is not known before the site's Outputs and assigned addresses are\n  fix: ${fix}`,
+            `\`${field}\` is not available until the site's Outputs and assigned addresses are known\n  fix: ${fix}`,
         );
     }
 }

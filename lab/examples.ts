@@ -43,7 +43,10 @@ export const examples: Readonly<Record<string, Example>> = {
                 "Fetch the plot from the validation's page, with the token from",
                 "stack output -s lab --show-secrets workloads",
             ],
-            [`Change the tune in ${WORK_FOLDER}/pythia/minbias.cmnd for a negative verdict, and apply it`, "up -s lab"],
+            [
+                `Change the tune in ${WORK_FOLDER}/pythia/minbias.cmnd to cause a negative verdict, and apply the change`,
+                "up -s lab",
+            ],
         ],
     },
     builds: {

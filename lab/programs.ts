@@ -52,7 +52,7 @@ export function findServers({ endpoints, operator, authorities = "", workloads }
 /** @param input a secret, which must not be an argument */
 function runProgram(folder: string, [program = "", ...args]: readonly string[], input?: string): void {
     const { status } = spawnSync(program, args, { cwd: folder, input, stdio: ["pipe", "inherit", "inherit"] });
-    if (status !== 0) throw new Error(`in ${folder}, this has failed: ${[program, ...args].join(" ")}`);
+    if (status !== 0) throw new Error(`a command failed in ${folder}: ${[program, ...args].join(" ")}`);
 }
 
 /** @param servers see {@link findServers} */

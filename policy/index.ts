@@ -117,7 +117,7 @@ new PolicyPack("pulumi-mesos", {
         }),
         stackPolicy({
             name: "headroom",
-            description: "The declared apps have room without the largest zone.",
+            description: "The declared apps still fit if the largest zone fails.",
             level: "advisory",
             defaults: { sparePercent: 10 },
             schema: { sparePercent: { type: "number", minimum: 0 } },

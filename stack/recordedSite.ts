@@ -82,7 +82,7 @@ export async function locateSite(
     ].join(", ");
     throw new UsageError(
         cluster === undefined
-            ? `say which site: --cluster NAME; there are ${clusters}`
+            ? `choose a site with --cluster NAME; the stack has ${clusters}`
             : `--cluster is "${cluster}", but the stack has ${clusters}`,
     );
 }

@@ -2,9 +2,9 @@ import { type OptionsOf, stackVerb } from "../verb";
 
 const declareAutoscale = () =>
     stackVerb("autoscale", {
-        summary: "show what waits, and how elastic pools would change",
+        summary: "show waiting work, and how elastic pools would change",
         description:
-            "Shows the work that waits, and what the autoscaler would do with each elastic pool. Changes nothing without --serve.",
+            "Shows the waiting work, and what the autoscaler would do with each elastic pool. Changes nothing without --serve.",
         // The service takes the lock for each resize.
         changesSite: false,
         exitStatuses: {

@@ -74,7 +74,10 @@ function listTags({ build, runs, tags, failedTags }: BuildLedger): string[] {
 
 export function formatListings(listings: readonly BuildLedger[]): string {
     const hold = listings[0]?.hold;
-    const notes = [...listings.flatMap(listTags), ...(hold === undefined ? [] : [`This may be outdated: ${hold}.`])];
+    const notes = [
+        ...listings.flatMap(listTags),
+        ...(hold === undefined ? [] : [`This list may be outdated: ${hold}.`]),
+    ];
     const table = formatRuns(listings.flatMap(({ runs }) => runs.filter(isOfInterest)));
     return notes.length === 0 ? table : `${table}\n\n${notes.join("\n")}`;
 }

@@ -52,6 +52,6 @@ export async function manageRuns(name: string, options: BuildOptions): Promise<n
     if (outcomes.length > 0) return outcomes.includes("confirmed") && !outcomes.includes("unconfirmed") ? 0 : 1;
     const newest = formatRuns(listings.flatMap(({ runs }) => runs).slice(0, 5));
     throw new UsageError(
-        `${name} has no published run or followed tag "${version}". Give a tag, or a run's whole name; the newest are:\n${newest}`,
+        `${name} has no published run or followed tag "${version}". Give a tag, or a run's full name; the newest are:\n${newest}`,
     );
 }

@@ -59,7 +59,7 @@ async function waitForEnd(
         const state = await observe().catch((error: unknown): RunState => {
             if (!(error instanceof StoreSilent)) throw error;
             if (signal?.aborted && !isStopped)
-                throw new BuildError(`${error.message}\n  fix: the run goes on; stop it later with \`build --stop\``);
+                throw new BuildError(`${error.message}\n  fix: the run continues; stop it later with \`build --stop\``);
             return { kind: "running", text: "the store does not answer" };
         });
         if (state.kind === "running") {

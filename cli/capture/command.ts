@@ -87,7 +87,7 @@ function selectRunning(all: readonly Running[], ids: readonly string[]): readonl
             suggestName(
                 unknown,
                 all.map(({ id }) => id),
-            ) ?? "--dry-run without an id lists what is not declared";
+            ) ?? "--dry-run without an id lists the undeclared ones";
         throw new UsageError(`no app, pod, group or job has the id "${unknown}"; ${advice}`);
     }
     return ids.length === 0 ? all : all.filter((one) => ids.some((id) => isIn(one, id)));
@@ -195,7 +195,7 @@ function warnOfErrors(open: OpenSite): void {
     if (issues.length === 0) return;
     process.stderr.write(`${formatIssues(stack.locate(issues, file))}\n`);
     warn(
-        `check and up refuse the stack with ${formatCount(issues.length, "error")}\n  fix: correct the new files, or delete them: what no file has declared keeps running`,
+        `check and up refuse the stack with ${formatCount(issues.length, "error")}\n  fix: correct the new files, or delete them: apps and jobs that were never declared keep running`,
     );
 }
 
@@ -226,7 +226,7 @@ export async function captureWork(ids: readonly string[], options: CaptureOption
     for (const field of new Set(undeclared.map(fieldOf)))
         if (site[field].length === 0) print(`add \`${field}: [${field}]\` to the site`);
     if (written > 0 && !options.dryRun) {
-        print("look for other passwords before you commit them; then run check and up");
+        print("look for other passwords before you commit the files; then run check and up");
         warnOfErrors(open);
     }
     return written < undeclared.length ? 1 : 0;

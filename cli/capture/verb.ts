@@ -4,7 +4,7 @@ const declareCapture = () =>
     stackVerb("capture", {
         summary: "write files for the apps, pods and jobs that already run",
         description:
-            "Reads Marathon and Metronome, and writes a file for each app, pod and job that the stack does not declare. The files leave out the servers' defaults, and likely passwords become secrets of the stack, wherever they occur. Prints the errors that check would find in them. Changes neither the servers nor existing files. The next up takes them over without a restart.",
+            "Reads Marathon and Metronome, and writes a file for each app, pod and job that the stack does not declare. The files leave out the servers' defaults. Values that look like passwords become secrets of the stack, wherever they occur. Prints the errors that check would find in the files. Changes neither the servers nor existing files. The next up takes over the apps, pods and jobs without a restart.",
         changesSite: false,
         exitStatuses: {
             0: "all files were written",

@@ -15,8 +15,8 @@ const previewingVerb = (...args: Parameters<typeof stackVerb>) =>
 
 const admitVerb = () =>
     new Verb("admit", {
-        summary: "merge a request into the checkout, if it is approved or needs no approval",
-        exitStatuses: { 0: "it is merged, or a comment says that it waits for an approval", ...failures },
+        summary: "merge a pull request into the checkout, if it is approved or needs no approval",
+        exitStatuses: { 0: "the request is in the checkout, or a comment says that it awaits approval", ...failures },
     })
         .argument("<STACK...>", "the stacks that will be previewed")
         .addOption(requestOption())
@@ -29,7 +29,7 @@ const admitVerb = () =>
 
 const previewVerb = () =>
     previewingVerb("preview", {
-        summary: "put the report and the id of its plan into a request",
+        summary: "post the preview's report and plan id on a pull request",
         changesSite: false,
         exitStatuses: { 0: "the plan can be deployed", 1: "it is refused, or violates a policy", ...failures },
     })
@@ -42,17 +42,17 @@ const previewVerb = () =>
 
 const deployVerb = () =>
     previewingVerb("deploy", {
-        summary: "deploy the checkout, if its plan is the one in the merged request",
+        summary: "deploy the checkout, if its plan matches the one posted on the merged request",
         changesSite: changesStack({}),
         exitStatuses: {
-            0: "it is deployed, or a later commit is",
+            0: "this commit or a later one is deployed",
             1: "the plan is refused or was not reviewed, the site is locked, or up failed",
             ...failures,
         },
     })
         .option(
             "--accept <IDS>",
-            "other plans that may be deployed, separated by spaces; only in a run that a maintainer has started",
+            "the ids of other plans that may be deployed, separated by spaces; only in a run that a maintainer has started",
         )
         .action(async (options) => {
             const { deployCheckout, showResult } = await import("./command");
@@ -61,13 +61,17 @@ const deployVerb = () =>
 
 const auditVerb = () =>
     previewingVerb("audit", {
-        summary: "report drift, undeployed changes, old backups and certificates that expire",
+        summary: "report drift, undeployed changes, old backups and expiring certificates",
         changesSite: false,
-        exitStatuses: { 0: "there are none", 1: "there are some, or something could not be read", 3: failures[3] },
+        exitStatuses: {
+            0: "no problems were found",
+            1: "problems were found, or something could not be read",
+            3: failures[3],
+        },
     })
         .option(
             "--renew",
-            "first deploy the certificates that are due, and nothing else; only that takes the site's lock",
+            "before the audit, renew the certificates that are due, and deploy nothing else; only this step locks the site",
         )
         .action(async (options) => {
             const { auditStack, showResult } = await import("./command");

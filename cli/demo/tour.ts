@@ -86,7 +86,7 @@ const describeChange = (diff: readonly string[], report: ChangeReport): Block[] 
 
 const describeRefusal = (diff: readonly string[], { errors }: Pick<ChangeReport, "errors">): Block[] => [
     heading(2, "3. A change that is refused"),
-    paragraph("Another one would remove two of the three masters at once:"),
+    paragraph("Another pull request would remove two of the three masters at once:"),
     codeBlock(diff, "diff"),
     ...errors.map((error) => codeBlock(error.split("\n"))),
 ];

@@ -12,11 +12,13 @@ const declareDemo = () =>
             3: "the engine is not available, or a file could not be written",
         },
     })
-        .addOption(new Option("--tour", "give the tour in a pipe too").conflicts(["json", "markdown"]))
+        .addOption(
+            new Option("--tour", "give the tour even if the output is not a terminal").conflicts(["json", "markdown"]),
+        )
         .addOption(
             new Option(
                 "--html <FILE>",
-                "give the tour, and write its page for a browser here; default: demo.html in the cache folder",
+                "give the tour, and write it as a web page to this file; default: demo.html in the cache folder",
             ).conflicts(["json", "markdown"]),
         )
         .addOption(new Option("--json [FILE]", "write the report as JSON; - is standard output").preset("-"))

@@ -5,7 +5,7 @@ const declareExec = () =>
     new CommandVerb("exec", {
         summary: "run a command or a shell in a task's container",
         description:
-            "Runs a command in the container of a running task, with the task's user, environment, files and limits. It gets there over SSH, passes on standard input, and ends with the exit status of the command.",
+            "Runs a command in the container of a running task, with the task's user, environment, files and limits. Connects over SSH, forwards standard input, and exits with the exit status of the command.",
         exitStatuses: {
             0: "the command has succeeded",
             2: "wrong usage, or the name is unknown or ambiguous",
@@ -19,9 +19,12 @@ const declareExec = () =>
         .addOption(stackOption())
         .addOption(cwdOption())
         .argument("<NAME>", "a task as `tasks` lists it; or an app, pod or job, for its oldest running task")
-        .argument("[COMMAND...]", "a program and its arguments, which no shell reads; default: sh")
+        .argument("[COMMAND...]", "a program and its arguments, run without a shell; default: sh")
         .option("--container <NAME>", "which container of a pod")
-        .option("-t, --tty", "give the command a terminal; default: if standard input and output are one")
+        .option(
+            "-t, --tty",
+            "give the command a terminal; this is the default if standard input and output are terminals",
+        )
         .option("-T, --no-tty", "give the command no terminal")
         .addOption(kindOption(["app", "pod", "job", "task"] as const))
         .addOption(clusterOption())

@@ -40,7 +40,7 @@ async function requireDeployed(location: StackLocation): Promise<void> {
 }
 
 export async function exportAnsible(target: string, values: ExportOptions): Promise<void> {
-    if (target === "") throw new UsageError("give the folder to write");
+    if (target === "") throw new UsageError("specify the output folder");
     const passwordFile = values.vaultPasswordFile;
     const password = passwordFile === undefined ? undefined : readPassword(passwordFile);
     const location = locateStack(values, false);
@@ -59,6 +59,6 @@ export async function exportAnsible(target: string, values: ExportOptions): Prom
     const vaultOption = password === undefined ? "" : " --ask-vault-pass";
     process.stdout.write(
         `Exported ${formatCount(services.length, "service")} on ${hosts} to ${folder}, ${secrets}.\n` +
-            `To see what differs, run this there: ansible-playbook site.yml --check -v${vaultOption}\n`,
+            `To see what differs, run this in that folder: ansible-playbook site.yml --check -v${vaultOption}\n`,
     );
 }

@@ -6,12 +6,12 @@ const declareAnsible = () =>
     stackVerb("ansible", {
         summary: "write an inventory, the hosts' files and a playbook",
         description:
-            "Writes an inventory, the files of all hosts and a playbook that repairs them, as the last up has left them.",
+            "Writes an inventory, the files of all hosts, and a playbook that restores the hosts to the state in which the last up left them.",
         changesSite: false,
         exitStatuses,
         errorStatus: 1,
     })
-        .argument("<DIR>", "the folder to write")
+        .argument("<DIR>", "the output folder")
         .option(
             "--vault-password-file <FILE>",
             "also write the files with secrets, encrypted for Ansible Vault with the password in FILE",

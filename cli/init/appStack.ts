@@ -81,7 +81,7 @@ function explainOwnProject(name: string, { stack, resources, recorded }: OpenSit
             ? ""
             : `The passwords are among the site's outputs. Add this line to the program, and run up -s ${stack}:\n` +
               "  export const { cluster, endpoints, operator, authorities, frameworks, workloads } = site.outputs;\n";
-    return `\nEvery stack of this project runs its program, so ${name} needs its own project.\n${exports}`;
+    return `\nEvery stack of this project runs the same program, so ${name} needs its own project.\n${exports}`;
 }
 
 /** A folder inside the site's project would belong to that. */
@@ -129,7 +129,7 @@ function advise(name: string, reader: string | undefined, source: OpenSite): str
         hasBastion(routeToScheduler(source, "marathon"))
             ? "\nThe site is behind a bastion: add `ssh.proxyJump` for it (docs/bastions.md).\n"
             : "",
-        `\nThe site's passphrase opens all of its secrets, so give this stack its own: set PULUMI_CONFIG_PASSPHRASE\nto a new one for every command with -s ${name}. The first one creates the stack with it.\n`,
+        `\nThe site's passphrase decrypts all of the site's secrets, so choose a different one for this stack.\nSet PULUMI_CONFIG_PASSPHRASE to it whenever you use -s ${name}. The first such command creates the stack.\n`,
         `\nNext:\n${isMoved ? listMoveSteps(name, source.folder) : ""}${secrets}  # put the definitions into ${name}-apps\n  npx pulumi-mesos up -s ${name}\n`,
     ].join("");
 }

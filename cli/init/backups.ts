@@ -55,18 +55,18 @@ export async function setUpBackups(name: string, location: string): Promise<NewB
     const { file, recipient } = createKey(name);
     const isLocal = storeKindOf(location) === "folder";
     const lines = [
-        `Backups go to ${location}. Only this key opens them, so keep a copy of it in a safe place:\n  ${file}`,
+        `Backups go to ${location}. Only this key decrypts them, so keep a copy of it in a safe place:\n  ${file}`,
         ...(isLocal
             ? [
-                  "Each `up` saves the state there, and `backup` the rest. For daily backups, and those of data, set `backup.to` to ssh://USER@HOST/FOLDER.",
+                  "Each `up` saves the state there, and `backup` saves the rest. For daily backups and for backups of data, set `backup.to` to ssh://USER@HOST/FOLDER.",
               ]
             : []),
-        ...((await hasAge()) ? [] : ["Install age, which encrypts them: apt install age, or brew install age."]),
+        ...((await hasAge()) ? [] : ["Install age, which encrypts the backups: apt install age, or brew install age."]),
     ];
     return {
         section: `    backup:
       recipients: [${quote(recipient)}]
-      to: ${quote(location)}${isLocal ? " # with ssh://USER@HOST/FOLDER, the hosts save themselves and their data every day" : ""}
+      to: ${quote(location)}${isLocal ? " # with ssh://USER@HOST/FOLDER, the hosts back up their services and data every day" : ""}
 `,
         advice: `\n${lines.join("\n")}\n`,
     };

@@ -97,7 +97,7 @@ export function chooseFromCloud(
     answers: SiteAnswers,
     { image, flavor, network }: CloudWishes,
 ): CloudChoice {
-    if (offer.zones.length === 0) throw new UserError("the cloud has no availability zone that is available");
+    if (offer.zones.length === 0) throw new UserError("none of the cloud's availability zones is available");
     return {
         zones: offer.zones.slice(0, VIRTUAL_MASTERS),
         image:

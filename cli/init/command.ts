@@ -198,7 +198,7 @@ async function checkHostKeys(addresses: readonly string[]): Promise<void> {
     process.stdout.write(
         `\nHosts that are not in ~/.ssh/known_hosts, with the fingerprints of their keys:\n${hosts.map(describeNewHost).join("\n")}\n`,
     );
-    if ((await ask("Do these match what the hosts' consoles show? yes records them", "no")) === "yes")
+    if ((await ask("Do these match what the hosts' consoles show? Answer yes to record them", "no")) === "yes")
         recordHosts(hosts);
     else
         process.stdout.write("To record them later, connect once with ssh to each host and compare the fingerprint.\n");

@@ -26,7 +26,7 @@ export function explainSource(source: string, folder: string, hasPipelines: bool
     const permission = findPermission(source);
     if (permission === undefined)
         return /^file:(\.\.|node_modules)\//.test(source)
-            ? `\npulumi-mesos comes from a path that only this machine has. For colleagues and pipelines,\n${PACKED_FILE}.\n`
+            ? `\npulumi-mesos is installed from a path that exists only on this machine. For colleagues and pipelines,\n${PACKED_FILE}.\n`
             : "";
     const file = join(folder, NPM_SETTINGS_FILE);
     const isAllowed =

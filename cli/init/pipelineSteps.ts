@@ -45,9 +45,9 @@ export const renderScript = (name: keyof typeof scripts, indentation: number): s
     ["|", ...scripts[name]].join(`\n${" ".repeat(indentation)}`);
 
 export const inputDescriptions = {
-    REQUEST: "To approve a preview, the number of the request",
-    COMMIT: "To approve a preview, the full id of the commit that you have read",
-    PLAN: "To deploy plans that no request shows, their ids",
+    REQUEST: "The number of the request whose preview you approve",
+    COMMIT: "The full id of the commit that you have reviewed, to approve its preview",
+    PLAN: "The ids of plans to deploy even though no request shows them",
 };
 
 /** The backup of the state needs it. Without it, the deployment still runs, and reports that. */

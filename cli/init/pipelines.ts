@@ -64,5 +64,5 @@ export function explainPipelines(forge: keyof typeof forges, folder: string): st
     const path = join(folder, earlierFile);
     const isEarlier = existsSync(path) && !readFileSync(path, "utf8").includes("pulumi-mesos ci ");
     const note = isEarlier ? `${earlierFile} was left as it is. To replace it, delete it and run this again.\n` : "";
-    return `\nThe pipelines deploy the stacks that their STACKS lists. Protect their secrets as ${GUIDE} says.\n${note}`;
+    return `\nThe pipelines deploy the stacks listed in their STACKS variable. Protect their secrets as ${GUIDE} says.\n${note}`;
 }

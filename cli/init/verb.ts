@@ -7,10 +7,10 @@ const declareInit = () =>
     new Verb("init", {
         summary: "create the files of a new site",
         description:
-            "Creates the stack file Pulumi.NAME.yaml, and the files that all sites in a folder share: Pulumi.yaml, apps/, jobs/, .gitignore, package.json, .npmrc if the package comes from Git or a URL, and .vscode/settings.json with the schema of apps and jobs. The key that opens the backups goes to ~/.config/pulumi-mesos/keys. Existing files are not changed, but with --language typescript, package.json gets the entries that it lacks. In a terminal it asks for what no option gives. It connects to the hosts of --masters and --agents to show their SSH host keys, unless --host-keys is given, and to read their operating system, unless --system is given. It changes nothing on them.",
+            "Creates the stack file Pulumi.NAME.yaml, and the files that all sites in a folder share: Pulumi.yaml, apps/, jobs/, .gitignore, package.json, .npmrc if the package comes from Git or a URL, and .vscode/settings.json with the schema of apps and jobs. The key that decrypts the backups goes to ~/.config/pulumi-mesos/keys. Existing files are not changed, but with --language typescript, package.json gets the entries that it lacks. In a terminal, the command prompts for values that were not given as options. It connects to the hosts of --masters and --agents to show their SSH host keys, unless --host-keys is given, and to read their operating system, unless --system is given. It changes nothing on the hosts.",
         exitStatuses: {
             0: "success",
-            2: "wrong usage, or the stack file or the program exists",
+            2: "wrong usage, or the stack file or the program already exists",
             3: "the hosts or the cloud could not be read, or a file could not be written",
         },
     })
@@ -32,10 +32,10 @@ const declareInit = () =>
             ).choices(hostSystems),
         )
         .option("--user <NAME>", `the user for SSH; default: ${exampleAnswers.user}`)
-        .option("--key <FILE>", `its private key; default: ${exampleAnswers.privateKeyFile}`)
+        .option("--key <FILE>", `the private key for SSH; default: ${exampleAnswers.privateKeyFile}`)
         .option(
             "--host-keys <FILE>",
-            "a known_hosts file that has the keys of these hosts; default: those that ssh uses",
+            "a known_hosts file that has the keys of these hosts; default: the files that ssh uses",
         )
         .option(
             "--backups <LOCATION>",
@@ -43,33 +43,33 @@ const declareInit = () =>
         )
         .option(
             "--from-hosts",
-            "read ZooKeeper, masters and agents that already run there, and declare them as they are",
+            "read ZooKeeper, masters and agents that already run on the hosts, and declare them as they are",
         )
         .addOption(
             new Option(
                 "--cloud <NAME>",
-                "log in to this cloud of clouds.yaml, or with `envvars` to that of a sourced openrc file, and declare virtual machines there: a pool, and the masters unless --masters is given",
+                "declare virtual machines in this cloud: a pool, and the masters unless --masters is given; to log in, give a name from clouds.yaml, or `envvars` for a sourced openrc file",
             ).conflicts("fromHosts"),
         )
         .option(
             "--network <NAME>",
-            "their existing network; default: the only one, or a new one for a site without registered hosts",
+            "an existing network for the virtual machines; default: the only one, or a new one for a site without registered hosts",
         )
         .option(
             "--image <NAME>",
-            "their image; default: the newest that is named like --system, preferably a public one",
+            "the image of the virtual machines; default: the newest whose name matches --system, preferably a public one",
         )
-        .option("--flavor <NAME>", "their flavor; default: the smallest with 2 CPUs and 4 GiB")
-        .option("--admins <LIST>", "the networks that may reach them with SSH, such as 10.1.2.0/24")
+        .option("--flavor <NAME>", "the flavor of the virtual machines; default: the smallest with 2 CPUs and 4 GiB")
+        .option("--admins <LIST>", "the networks that may reach the virtual machines over SSH, such as 10.1.2.0/24")
         .addOption(
             new Option(
                 "--apps-of <STACK>",
-                "create a stack without hosts, for a team's apps on the Marathon of this site in the same project",
+                "create a stack without hosts, for a team's apps; they run on the Marathon of STACK, a site in the same project",
             ).conflicts(["masters", "agents", "system", "user", "key", "hostKeys", "backups", "fromHosts", "cloud"]),
         )
         .option(
             "--reader <NAME>",
-            "with --apps-of, the one of the site's readers that the team logs in as; default: the one named like the stack, if there is one",
+            "with --apps-of, the entry of the site's `readers` that the team logs in as; default: the one named like the stack, if there is one",
         )
         .addOption(
             new Option(

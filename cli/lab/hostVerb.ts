@@ -68,14 +68,17 @@ const addVerb = () =>
         .argument("<NAME>", "the host, for example bm7")
         .option("--disk <SIZE>", "give it a disk of its own, for example 300M")
         .option("--os <SYSTEM>", "its operating system, for example debian13, ubuntu22 or el9; lab/README.md lists all")
-        .option("--own-kernel", "run it on a kernel of its own, so that a power cut loses what is not on its disk")
+        .option(
+            "--own-kernel",
+            "run it on a kernel of its own, so that a power cut loses data that was not yet written to disk",
+        )
         .option("--data-disk <SIZE>", "with --own-kernel: give it a second disk, mounted on /data")
         .action((name, options) => runOnHosts(options, (hosts) => hosts.change("add", name, options)));
 
 const powerOnVerb = () =>
     declareVerb("power-on", "start a host")
         .argument("<NAME>", "the host")
-        .option("--without-data-disk", "leave its data disk out until it is powered off")
+        .option("--without-data-disk", "boot without the data disk, which stays detached until the host is powered off")
         .action((name, options) => runOnHosts(options, (hosts) => hosts.change("power-on", name, options)));
 
 const sshVerb = () =>

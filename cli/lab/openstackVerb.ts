@@ -44,7 +44,7 @@ const projectsVerb = (name: "list" | "empty", summary: string) =>
         .action((clouds, options) => runOnCloud(options, (cloud) => cloud[name](clouds)));
 
 const deleteVerb = () =>
-    declareVerb("delete", "delete one thing without Pulumi's knowledge")
+    declareVerb("delete", "delete one cloud resource outside of Pulumi")
         .argument("<CLOUD>", "a project by its name in the lab's clouds.yaml")
         .argument("<KIND>", "server, volume or port")
         .argument("<NAME>", "its name")

@@ -45,7 +45,7 @@ export async function runUnlock({ force, ...options }: UnlockOptions): Promise<n
     }
     process.stdout.write(
         force
-            ? `took the lock from ${rival}, which stops now; steps that it has begun on hosts still finish\n`
+            ? `took the lock from ${rival}, which will now stop; steps that it has already started on hosts will still finish\n`
             : `the site is locked by ${rival}\n  to stop that command and free the lock, add --force\n`,
     );
     return force ? 0 : 1;

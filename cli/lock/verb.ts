@@ -2,16 +2,16 @@ import { type OptionsOf, stackVerb } from "../verb";
 
 const declareUnlock = () =>
     stackVerb("unlock", {
-        summary: "show which command has the site's lock, or take it away",
+        summary: "show which command holds the site's lock, or free the lock",
         description:
-            "Shows which command has the site's lock. Changes nothing without --force. The lock of a command that was killed or cut off ends by itself within a minute.",
+            "Shows which command holds the site's lock. Changes nothing without --force. The lock of a command that was killed or disconnected expires within a minute.",
         changesSite: false,
         exitStatuses: {
             0: "the site is not locked, or the lock was removed",
             1: "it is locked",
             3: "none of the hosts that keep the lock answers",
         },
-    }).option("--force", "free the lock, which stops the command that has it");
+    }).option("--force", "free the lock, which stops the command that holds it");
 
 export type UnlockOptions = OptionsOf<typeof declareUnlock>;
 

@@ -103,7 +103,7 @@ async function showOutput(reader: TaskReader, selection: Selection, request: Req
     for (const warning of warnings) tell(`warning: ${warning}`);
     const tasks = chooseCurrent(selection.tasks);
     if (tasks.length === 0) {
-        tell(`the ${subject.kind} ${subject.name} has no task that the masters or the agents remember`);
+        tell(`the ${subject.kind} ${subject.name} has no task on record with the masters or the agents`);
         if (!follow) {
             tell(`  fix: \`pulumi-mesos why ${subject.name}\` says why none runs`);
             return 1;

@@ -24,7 +24,7 @@ class LogsVerb extends Verb {
 const createVerb = () =>
     new LogsVerb("logs", {
         summary: "show the output of an app, a job, a campaign or a task, or the log of a service",
-        description: `Shows the output of the active tasks of an app, pod or job; if it has none, that of the last one that has ended. For a host, it shows the journal of the site's services there. For a campaign, it shows the output of a failed task, or else of the one that has run the longest.
+        description: `Shows the output of the active tasks of an app, pod or job; if none is active, it shows the output of the task that ended last. For a host, it shows the journal of the site's services there. For a campaign, it shows the output of a failed task, or else of the one that has run the longest.
 
 \`logs list\`, \`decrypt\`, \`remove\` and \`share\` are Pulumi's commands for its own log files. Use --kind for an app or a job with such a name.`,
         exitStatuses: {
@@ -41,7 +41,7 @@ const declareLogs = (verb: Verb = createVerb()) =>
         .addOption(cwdOption())
         .argument(
             "[NAME]",
-            "an app or pod (/shop/web), a job, a task as `tasks` lists it, or a host; a part is enough if only one name has it. Or a campaign (pilot, production/pilot)",
+            "an app or pod (/shop/web), a job, a task as `tasks` lists it, or a host; any unique part of a name is enough. Or a campaign (pilot, production/pilot)",
         )
         .argument(
             "[SERVICE]",
@@ -51,7 +51,7 @@ const declareLogs = (verb: Verb = createVerb()) =>
         .option("--stderr", "show the tasks' standard error instead of their standard output")
         .option(
             "-n, --lines <N>",
-            "begin with the last N lines of each task or of the journal, or with all; default: 100",
+            "begin with the last N lines of each task or of the journal; `all` shows every line; default: 100",
         )
         .addOption(
             new Option("--run <ID>", "read an earlier run of the campaign, as `run NAME --list` names it").conflicts(

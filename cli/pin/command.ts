@@ -63,7 +63,7 @@ export async function pinSources(options: PinOptions): Promise<number> {
             process.stderr.write(`${place}: ${title}: ${firstLine(error)}\n  fix: ${fix}\n`);
         }
     }
-    if (sources.length === 0) process.stdout.write("no source lacks a checksum\n");
+    if (sources.length === 0) process.stdout.write("every source already has a checksum\n");
     if (pins.length > 0 && recorded !== undefined)
         process.stdout.write(
             "add each `sha256` beside its `source` in the program, or as `@sha256:…` to the workers' image\n",

@@ -4,7 +4,7 @@ const declarePin = () =>
     stackVerb("pin", {
         summary: "add the missing checksums of images, archives and package files",
         description:
-            "Reads each `source` in the stack file that has no `sha256`, and writes its checksum beside it. The images of Work Queue's workers get their digest in their name. Hosts then install exactly what the source has now. Existing checksums are not changed: remove one to pin its source again. For the site of a program, it only prints the checksums.",
+            "Reads each `source` in the stack file that has no `sha256`, and writes its checksum beside it. The images of Work Queue's workers get their digest appended to their name. Hosts then install exactly the content that was pinned. Existing checksums are not changed: remove one to pin its source again. For the site of a program, it only prints the checksums.",
         changesSite: false,
         exitStatuses: {
             0: "every source has a checksum",

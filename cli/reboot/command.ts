@@ -21,7 +21,7 @@ function readSettings(
     { all, run, ifNeeded, timeout, afresh }: RebootOptions,
 ): RebootSettings {
     if (names.length > 0 && all) throw new UsageError("give either names or --all, not both");
-    if (names.length === 0 && !all) throw new UsageError("say which hosts: a pool, a host, or --all");
+    if (names.length === 0 && !all) throw new UsageError("specify the hosts to reboot: a pool, a host, or --all");
     if (run?.trim() === "") throw new UsageError("--run is empty: give a command, or leave the option out");
     if (!/^[1-9]\d{0,5}$/.test(timeout))
         throw new UsageError(`--timeout is "${timeout}": it must be a whole number of seconds, from 1 to 999999`);
@@ -52,7 +52,9 @@ function summarize(results: readonly HostResult[]): string {
     if (results.some(({ result }) => result === "failed"))
         lines.push("An agent that has failed stays drained. To give up and let it take tasks again, run up --refresh.");
     if (results.some(({ result }) => result === "done before"))
-        lines.push("This run has resumed an earlier one. To reboot its hosts again, add --afresh.");
+        lines.push(
+            "This run has resumed an earlier one. To also reboot the hosts that were already done, add --afresh.",
+        );
     if (!results.every(isSuccess))
         lines.push("Run the same command again to resume: hosts that are done are left out.");
     return `\n${lines.join("\n")}\n`;

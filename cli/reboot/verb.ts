@@ -20,9 +20,12 @@ const declareReboot = () =>
         )
         .option("--all", "every host of the site")
         .option("--run <COMMAND>", "a shell command to run as root on each drained host, before its reboot")
-        .option("--if-needed", "reboot only hosts whose system asks for it, or whose services have new packages")
+        .option(
+            "--if-needed",
+            "reboot only hosts whose operating system requires a reboot, or whose services have new packages",
+        )
         .option("--timeout <SECONDS>", "time limit for the command, and for a boot", "1800")
-        .option("--afresh", "also reboot the hosts that an unfinished run of the same command has done")
+        .option("--afresh", "also reboot the hosts that were already done in an unfinished run of the same command")
         .option("--dry-run", "print the order of the hosts, and change nothing")
         .addOption(clusterOption())
         .option("--json", "print the results as JSON, and the progress to standard error");

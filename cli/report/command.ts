@@ -27,7 +27,7 @@ function readSettings({ look, maxBytes: size, failOn: words }: ReportOptions): S
     if (!Number.isInteger(maxBytes) || maxBytes < 1000)
         throw new UsageError("--max-bytes must be a whole number of at least 1000");
     const policy = parsePolicy(words);
-    if ("unknown" in policy) throw new UsageError(`--fail-on does not know ${policy.unknown.join(", ")}`);
+    if ("unknown" in policy) throw new UsageError(`--fail-on does not accept ${policy.unknown.join(", ")}`);
     return { look, maxBytes, failOn: policy.words };
 }
 

@@ -10,16 +10,16 @@ const declareReport = () =>
         summary: "write a page for reviewers: what the next up would do",
         changesSite: false,
         exitStatuses: {
-            0: "the report found nothing that --fail-on names",
-            1: "it did, or something differs from --reviewed",
-            2: "wrong usage, or --comment lacks a variable of the pipeline",
+            0: "no condition of --fail-on is met",
+            1: "a condition of --fail-on is met, or the preview differs from --reviewed",
+            2: "wrong usage, or a pipeline variable that --comment needs is missing",
             3: "the preview did not start, for example because of a wrong passphrase, or a file or the comment could not be written",
         },
     })
         .addOption(
             new Option(
                 "--look <WHAT>",
-                "yes: read hosts and APIs first, for drift; no: compare with the state only; try: read them, and go on without what cannot be reached",
+                "yes: read hosts and APIs first, for drift; no: compare with the state only; try: read them, but skip those that are unreachable",
             )
                 .choices(["yes", "no", "try"] as const)
                 .default("try" as const),
@@ -31,7 +31,10 @@ const declareReport = () =>
         )
         .option("--comment", "put the page into the pull or merge request of this pipeline")
         .addOption(
-            new Option("--max-bytes <N>", "the longest page").default(String(defaultMaxBytes), String(defaultMaxBytes)),
+            new Option("--max-bytes <N>", "the maximum size of the page").default(
+                String(defaultMaxBytes),
+                String(defaultMaxBytes),
+            ),
         )
         .option(
             "--fail-on <LIST>",
@@ -41,11 +44,11 @@ const declareReport = () =>
         .option("--events <FILE>", "report on a recorded event log instead of a preview")
         .option("--policy-pack <DIR>", "run a policy pack with the preview; can be repeated", collect)
         .option("--policy-pack-config <FILE>", "the settings of a policy pack; one for each --policy-pack", collect)
-        .option("--save-plan <FILE>", "keep what was previewed, for pulumi-mesos up --plan FILE")
-        .option("--save-events <FILE>", "keep the event log")
+        .option("--save-plan <FILE>", "save the previewed plan, for pulumi-mesos up --plan FILE")
+        .option("--save-events <FILE>", "save the event log")
         .option(
             "--reviewed <FILE>",
-            "an event log kept before: fail, and list the differences, if something else would be done now",
+            "compare with this saved event log; if the planned changes differ, list the differences and fail",
         );
 
 export type ReportOptions = OptionsOf<typeof declareReport>;

@@ -66,7 +66,7 @@ async function printBackups(call: Call): Promise<void> {
     if (call.site.plan.services.dataBackup.length === 0 || call.options.from !== undefined) return;
     for (const [name, found] of await listDataSnapshots(await connectMachines(call).catch(() => call.site))) {
         if (found.kind === "unknown")
-            call.progress.log(`warning: only its hosts can list the data ${name}: ${found.reason}`);
+            call.progress.log(`warning: the snapshots of ${name} can be listed only by its hosts: ${found.reason}`);
         else for (const snapshot of found.value) printLine(formatSnapshot(name, snapshot));
     }
 }
@@ -113,7 +113,9 @@ async function inspectBackups(call: Call): Promise<boolean> {
     }
     if (options.identity !== undefined) printLine("decrypted with the key; the contents match the manifest");
     if (opened?.pulumi !== undefined && opened.pulumi.revealed === undefined)
-        printLine("the state in this backup also needs the stack's own key; make a new backup while you have that");
+        printLine(
+            "the state in this backup also needs the stack's own key; make a new backup while you still have that key",
+        );
     for (const fault of faults) printLine(`CANNOT BE USED: ${fault}`);
     return faults.length === 0;
 }
@@ -137,7 +139,7 @@ async function restoreState(call: Call): Promise<void> {
 
 async function checkState(call: Call): Promise<void> {
     printLine((await planStateRestore(call)).summary);
-    call.progress.log("nothing was changed: --check. A restore imports this state");
+    call.progress.log("nothing was changed because of --check. A restore would import this state");
 }
 
 async function openForBackup(call: Call): Promise<{ context: Call; store: BackupStore }> {

@@ -17,14 +17,14 @@ const survivorOption = () =>
 const replaceOption = () =>
     new Option(
         "--replace <CLUSTER>",
-        "rename existing data that is in the way; the value is the name of the cluster, or with --data that NAME or NAME@HOST",
+        "rename existing data that is in the way; give the name of the cluster, or with --data, the entry's NAME or NAME@HOST",
     );
 const discardOption = () =>
-    new Option("--discard-state", "replace the state that the stack has; the stack keeps its key");
+    new Option("--discard-state", "replace the stack's existing state; the stack keeps its key");
 const asOnOption = () =>
     new Option(
         "--as-on <HOST>",
-        "where hosts have different secrets, use those of HOST; can be repeated for secrets that it lacks",
+        "where hosts have different secrets, use those of HOST; repeat it to take secrets that HOST lacks from other hosts",
     ).argParser(collect);
 
 const readOptions = () => [identityOption(), fromOption(), backupOption(), acceptOldOption()];
@@ -75,7 +75,7 @@ const listVerb = () =>
     declareVerb("list", {
         summary: "list the backups",
         options: [fromOption(), clusterOption()],
-        exitStatuses: { 0: "success, also if there are no backups", 1: "the backups cannot be listed" },
+        exitStatuses: { 0: "success, even if there are no backups", 1: "the backups cannot be listed" },
     });
 
 const inspectVerb = () =>
@@ -94,20 +94,20 @@ const restoreSiteVerb = () =>
     pulumi-mesos restore -s prod -i KEY
     pulumi-mesos restore -s prod --data db --replace db
 
-The first only says what the second would do. The third rolls one app's data back.`,
+The first command only shows what the second would do. The third rolls one app's data back.`,
         options: [
             ...readOptions(),
             survivorOption(),
             replaceOption(),
-            new Option("--data <NAME>", "restore only this entry of backup.data, on a site that runs"),
+            new Option("--data <NAME>", "restore only this entry of backup.data, on a running site"),
             new Option("--no-data", "start the apps without restoring backup.data"),
             new Option(
                 "--at <WHEN>",
-                "take the data as it was at a time in UTC, or from a snapshot's id; default: the latest",
+                "restore the data as of this time in UTC, or from the snapshot with this id; default: the latest",
             ),
             new Option(
                 "--rehearse <APPS>",
-                "build a copy on this stack's spare hosts, in which only these apps start: ids with commas between them, or none",
+                "restore a copy of the site on this stack's spare hosts, and start only these apps: comma-separated ids, or none",
             ).conflicts("survivor"),
             clusterOption(),
             checkOption(),
@@ -125,7 +125,7 @@ const stateVerb = () =>
         options: [...readOptions(), discardOption(), clusterOption(), checkOption()],
         exitStatuses: {
             0: "success",
-            1: "the stack has a state, or the restore has failed",
+            1: "the stack already has a state, or the restore has failed",
             2: "wrong usage, or the backup's key is not given",
         },
     });
@@ -136,12 +136,12 @@ const discardVerb = () =>
         changesSite: changesStack({}),
         errorStatus: 1,
         exitStatuses: {
-            0: "they are gone",
-            1: "it lacks its consent, or has failed",
+            0: "the tasks and volumes were removed",
+            1: "the required consent was not given, or the removal has failed",
             2: "wrong usage, or there is no such orphan",
         },
     })
-        .argument("<FRAMEWORK>", "the id of an orphan, as status lists it")
+        .argument("<FRAMEWORK>", "the id of an orphaned framework, as status lists it")
         .addOption(clusterOption())
         .action(async (id, options) => {
             const { runDiscard } = await import("./discard");

@@ -5,7 +5,7 @@ const declareRestart = () =>
     stackVerb("restart", {
         summary: "replace the instances of an app or pod, keeping it available",
         description:
-            "Replaces all instances of an app as its `upgradeStrategy` allows, and waits until the new ones are healthy. The instances of a pod, or of an app that has no room for an additional one, end one at a time. The definition does not change.",
+            "Replaces all instances of an app as its `upgradeStrategy` allows, and waits until the new ones are healthy. For a pod, or an app that has no room for an extra instance, the instances are stopped one at a time. The definition does not change.",
         changesSite: changesStack({ isRoutine: true }),
         exitStatuses: {
             0: "all instances are new and healthy",

@@ -51,7 +51,7 @@ async function findRefusal(metronome: MetronomeClient, job: string, isForced: bo
     if (found === undefined)
         return {
             state: "refused",
-            reason: "Metronome does not have it.",
+            reason: "Metronome does not have this job.",
             fix: "`pulumi-mesos up --refresh` creates it",
         };
     const [active] = found.activeRuns;

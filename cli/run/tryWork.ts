@@ -57,7 +57,7 @@ function formatTask({
             .filter(({ peak, declared }) => peak > declared)
             .map(
                 ({ what, field }) =>
-                    `warning: the site ends a task that uses this much ${what}; raise resources.${field}`,
+                    `warning: on the site, a task is killed if it uses this much ${what}; raise resources.${field}`,
             ),
     ].join("\n  ");
 }

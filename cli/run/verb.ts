@@ -21,7 +21,7 @@ const declareRun = () =>
             "the id of a job, or a campaign (pilot, production/pilot); with --try also a campaign's own file",
         )
         .option("-w, --wait", "show the output of the run, and wait for its end")
-        .option("--force", "start it although a run is active and its `concurrencyPolicy` is FORBID")
+        .option("--force", "start the job even if a run is active and its `concurrencyPolicy` is FORBID")
         .addOption(
             new Option("--pause", "let the campaign's running tasks finish, and start no others").conflicts([
                 "cancel",
@@ -39,17 +39,17 @@ const declareRun = () =>
         .addOption(
             new Option(
                 "--verify",
-                "check a campaign's results, also uploaded ones, and make missing and damaged ones again; compare its remote inputs",
+                "check a campaign's results, including uploaded ones, and recreate any that are missing or damaged; also check whether its remote inputs have changed",
             ).conflicts("task"),
         )
         .option(
             "--task <TASK>",
-            "run only this task of the campaign again, even if it is running or done; with --cancel, give up only this task, or this run of a job; with --try, the job or input to try",
+            "run only this task of the campaign again, even if it is running or done; with --cancel, cancel only this task, or this run of a job; with --try, the job or input to try",
         )
         .addOption(
             new Option(
                 "--new-run",
-                "start the campaign anew, because its files or inputs on the host, or its workers, have changed; its results stay",
+                "start a new run of the campaign after a change to its workers, or to its files or inputs on the host; earlier results are kept",
             ).conflicts(["pause", "cancel", "verify", "task"]),
         )
         .addOption(

@@ -169,7 +169,7 @@ function printCheck(
     const count = warnings.length === 1 ? "1 warning" : `${warnings.length} warnings`;
     printText(`${file}: no errors${warnings.length > 0 ? `, ${count}` : ""}`);
     if (savedData.length > 0) printText(["\nData that the hosts back up:", ...savedData].join("\n  "));
-    if (soleHosts.length > 0) printText(["\nHosts whose loss alone stops work:", ...soleHosts].join("\n  "));
+    if (soleHosts.length > 0) printText(["\nHosts that are single points of failure:", ...soleHosts].join("\n  "));
     if (plainSecrets.length > 0)
         printText(["\nSecrets that cross the network in plain text:", ...plainSecrets].join("\n  "));
     if (openPorts.length > 0) printText(`\n${formatOpenPorts(openPorts)}`);

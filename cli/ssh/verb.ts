@@ -16,13 +16,13 @@ const declareSsh = () =>
     })
         .addOption(stackOption())
         .addOption(cwdOption())
-        .argument("<HOST>", "its name or address; a part is enough if only one name has it")
-        .argument("[COMMAND...]", "for the host's shell; default: a login shell")
+        .argument("<HOST>", "the host's name or address; any unique part of a name is enough")
+        .argument("[COMMAND...]", "a command for the host's shell; default: a login shell")
         .option("-t, --tty", "give the command a terminal, as for top")
         .addOption(clusterOption())
         .option(
             "--json",
-            "print the command's output and exit status as JSON; without a command, how the host is reached",
+            "print the command's output and exit status as JSON; without a command, print how to connect to the host",
         );
 
 export type SshOptions = OptionsOf<typeof declareSsh>;

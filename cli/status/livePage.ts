@@ -18,7 +18,7 @@ export interface LivePage {
 }
 
 const navigation = html`<nav aria-label="pages"><a href="./">Status</a><a href="tasks">Tasks</a></nav>`;
-const keyHint = html`<p class="soft">For tasks, their output and the answers of <code>why</code>, open the address with the key that the command has given you.</p>`;
+const keyHint = html`<p class="soft">For tasks, their output and the answers of <code>why</code>, open the private address that <code>status --serve</code> gave you, which includes a key.</p>`;
 
 export function renderLivePage({ stack, status, failure, refreshSec, details }: LivePage): string {
     const title = status === undefined ? html`<h1>${stack}</h1>` : renderHeader(status, refreshSec);

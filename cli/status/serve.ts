@@ -168,7 +168,7 @@ function describeKey(keyUrl: string): string {
 export async function serveStatus(options: ServeOptions): Promise<never> {
     const { server, url, keyUrl } = await startStatusServer(options);
     process.stdout.write(`status of ${options.stack}: ${url} (Ctrl-C ends it)\n`);
-    process.stdout.write(`with tasks and their output, for you alone: ${describeKey(keyUrl)}\n`);
+    process.stdout.write(`private page, with tasks and their output: ${describeKey(keyUrl)}\n`);
     await Promise.race([once(process, "SIGINT"), once(process, "SIGTERM")]);
     server.close();
     // Not by returning: a reading under way would keep the process for seconds.

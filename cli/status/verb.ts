@@ -19,7 +19,7 @@ const declareStatus = () =>
         .addOption(new Option("--watch [SEC]", "repeat every SEC seconds, until Ctrl-C").preset("10"))
         .option(
             "--serve",
-            "serve a page that updates itself, with tasks, their output and the answers of why, to browsers on this machine, until Ctrl-C; --watch sets the interval",
+            "serve a live status page to browsers on this machine, until Ctrl-C; it includes tasks, their output and the answers of `why`; --watch sets the interval",
         )
         .option("--port <N>", "the port of --serve; 0 is any free port; default: 4050")
         .option(

@@ -16,7 +16,7 @@ const declareTasks = () =>
     })
         .argument(
             "[NAME]",
-            "an app or pod (/shop/web), a job, a host, a framework or a task; a part is enough if only one name has it. Or a campaign (pilot, production/pilot); default: all tasks",
+            "an app or pod (/shop/web), a job, a host, a framework or a task; any unique part of a name is enough. Or a campaign (pilot, production/pilot); default: all tasks",
         )
         .addOption(kindOption(["app", "pod", "job", "host", "framework", "task"] as const))
         .option("-a, --all", "also list all ended tasks that the leading master remembers, or all tasks of a campaign")

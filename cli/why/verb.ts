@@ -16,12 +16,12 @@ const declareWhy = () =>
     })
         .argument(
             "<NAME>",
-            'an app or pod (/shop/web), a job, a host, a framework (Marathon, "Work Queue", one of your own), or other work that `status` lists (pilot, production/pilot, quota/services); a part is enough if only one name has it',
+            'an app or pod (/shop/web), a job, a host, a framework (Marathon, "Work Queue", one of your own), or other work that `status` lists (pilot, production/pilot, quota/services); any unique part of a name is enough',
         )
         .addOption(
             new Option(
                 "--kind <KIND>",
-                "what is meant, where several have the name; agent is the same as host",
+                "the kind of object, if the name is ambiguous; agent is the same as host",
             ).choices(["app", "pod", "job", "host", "agent", "framework"] as const),
         )
         .addOption(clusterOption())

@@ -58,7 +58,7 @@ async function askForRoom(recorded: readonly RecordedResource[], parent?: pulumi
     const room = (answer as { readonly room?: Room | null }).room ?? undefined;
     if (room === undefined)
         await pulumi.log.warn(
-            "the autoscaler does not say how full the agents are, so new instances of apps may find no room",
+            "the autoscaler has not reported the agents' free capacity, so new instances of apps may find no room",
         );
     return room;
 }

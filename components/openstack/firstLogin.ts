@@ -78,7 +78,7 @@ export function listMissedSettings(
     const warnings: string[] = [];
     if (metadata[BOOT_MARK] !== markFirstBoot(plan)[BOOT_MARK])
         warnings.push(
-            `the changed \`userData\` or \`configDrive\` reaches only new machines\n  fix: to replace the present ones, raise the \`generation\` of the image ${plan.image}`,
+            `the changed \`userData\` or \`configDrive\` applies only to new machines\n  fix: to replace the existing machines, raise the \`generation\` of the image ${plan.image}`,
         );
     const given = /^ssh_authorized_keys: .*/m.exec(userData)?.[0];
     const listBodies = (text: string): string => (text.match(/AAAA[\w+/=]+/g) ?? []).sort().join();
@@ -89,7 +89,7 @@ export function listMissedSettings(
         listBodies(given) !== listBodies(keys.join())
     )
         warnings.push(
-            `the changed keys of openstack.keyPairs.${plan.keyPair} reach only new machines\n  fix: move them to ssh.authorizedKeys, which up keeps on every host`,
+            `the changed keys of openstack.keyPairs.${plan.keyPair} apply only to new machines\n  fix: move them to ssh.authorizedKeys, which up maintains on every host`,
         );
     return warnings;
 }

@@ -60,7 +60,7 @@ async function removeLeftovers(
         server: inputs.instanceId,
     });
     if (removed.length > 0)
-        await pulumi.log.warn(`${name}: removed what an interrupted run had left: ${removed.join(", ")}`);
+        await pulumi.log.warn(`${name}: removed the leftovers of an interrupted run: ${removed.join(", ")}`);
 }
 
 /** The OpenStack plugin reports only that a server is in ERROR. */

@@ -48,7 +48,7 @@ export function listParticipants(
     const outdated = sortByTurn(participants).filter(({ condition }) => condition === "outdated");
     if (outdated.length > 1)
         void pulumi.log.info(
-            `machines are replaced in this order, each after the services on the one before are healthy: ${outdated.map(({ host }) => host).join(", ")}`,
+            `machines are replaced in this order, each once the services on the previous machine are healthy: ${outdated.map(({ host }) => host).join(", ")}`,
             undefined,
             undefined,
             // A preview keeps the order on the screen; during an update it is a status line.

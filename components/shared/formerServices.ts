@@ -22,7 +22,7 @@ async function describePending(services: readonly FormerService[], cluster: stri
         : "stays pending until an up reaches the host";
     for (const [host, own] of groupBy(services, (service) => service.host)) {
         const message = `${host}: the removal of ${formatNames(own.map(({ name }) => name))} ${outlook}`;
-        await pulumi.log.warn(`${message}\n  if it will not return: ${adviseForgetting(cluster, host)}`);
+        await pulumi.log.warn(`${message}\n  if the host will not return: ${adviseForgetting(cluster, host)}`);
         await pulumi.log.debug(encodeFact({ kind: "pending" }, message));
     }
 }

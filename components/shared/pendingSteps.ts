@@ -55,8 +55,8 @@ export class PendingSteps {
     /** @returns why the run cannot go on without the host */
     private findObjection({ host, offline, isQuorumMember, rollout }: HostSetupPlan): string | undefined {
         if (offline === true) return undefined;
-        if (isQuorumMember) return "it is a member of a quorum";
-        if (!this.services.has(host)) return "it has no services yet";
+        if (isQuorumMember) return "the host is a member of a quorum";
+        if (!this.services.has(host)) return "the host has no services yet";
         if (rollout === undefined) return undefined;
         const { tier, maxUnreachable = 1 } = rollout;
         const hosts = (this.unreachable.get(tier) ?? new Set()).add(host);
@@ -76,7 +76,7 @@ export class PendingSteps {
         const objection = this.findObjection(plan);
         if (objection !== undefined)
             throw new pulumi.RunError(
-                `${plan.host}: setup step ${step}: ${reason}\n  the step cannot wait, because ${objection}\n  fix: check power, network and sshd of the host, or mark it with \`offline\`; then run again`,
+                `${plan.host}: setup step ${step}: ${reason}\n  the step cannot be postponed, because ${objection}\n  fix: check power, network and sshd of the host, or mark it with \`offline\`; then run again`,
             );
         const message = `${plan.host}: setup step ${step} stays pending: ${reason}`;
         void pulumi.log.warn(message);

@@ -42,7 +42,7 @@ export function guardRemovals({ plan, recorded, owner }: GuardedRun): RunCheck |
         if (dead.length === 0) return;
         const lines = dead.map(({ host, reason }) => `${host}: its services cannot be removed: ${reason}`);
         throw new pulumi.RunError(
-            `${lines.join("\n")}\n  fix: bring it back; or, ${adviseForgetting(plan.cluster, ...dead.map(({ host }) => host))}`,
+            `${lines.join("\n")}\n  fix: bring the host back; or, ${adviseForgetting(plan.cluster, ...dead.map(({ host }) => host))}`,
         );
     };
 }

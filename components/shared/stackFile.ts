@@ -175,7 +175,7 @@ export function readWork({ site, plan, source, secrets, state, locate, addresses
  */
 export function rereadWork(source: SiteSource, first: PlannedSite, earlier: WorkPlan): WorkPlan {
     const addresses = first.site.place?.addresses ?? {};
-    const again = readSite({ ...source, addresses, outcome: "the work that has waited for Outputs was not deployed" });
+    const again = readSite({ ...source, addresses, outcome: "the work that depends on Outputs was not deployed" });
     // The hosts back up only the data that the first plan had.
     const { work } = readWork({ ...again, site: { ...again.site, appData: first.site.appData } });
     const list = ({ warnings, backupGaps }: WorkPlan): Issue[] => [...warnings, ...backupGaps];

@@ -79,7 +79,7 @@ function readAccess({ owner, resources }: GuardedSite): VolumeAccess {
     const revealed = exportOwnState("--show-secrets");
     if (!(revealed instanceof Error)) return readVolumeAccess(selectResources(findScope(owner), revealed));
     // For example, the passphrase was typed at the engine's prompt. The agents' disks can still be read.
-    void pulumi.log.warn(`the masters cannot be asked for persistent volumes: ${revealed.message}`);
+    void pulumi.log.warn(`cannot query the masters for persistent volumes: ${revealed.message}`);
     return { ...readVolumeAccess(resources), masters: undefined };
 }
 

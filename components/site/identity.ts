@@ -35,7 +35,7 @@ function refuseRenaming({ urn }: RecordedResource, cluster: string, scope: Scope
     const alias =
         former !== undefined && scope?.name !== undefined ? `, or add the option aliases: [{ name: "${former}" }]` : "";
     throw new pulumi.RunError(
-        `${describe(scope?.name)} declares the cluster ${cluster}, whose services the state has in ${describe(former)}; nothing was changed\n  fix: declare the site as before${alias}; if a host moves to another site, first remove it from its own and run up`,
+        `${describe(scope?.name)} declares the cluster ${cluster}, but the state records that cluster's services under ${describe(former)}; nothing was changed\n  fix: declare the site as before${alias}; if a host moves to another site, first remove it from its current site and run up`,
     );
 }
 

@@ -130,7 +130,7 @@ export class SiteInputs {
         const output = toOutput(input);
         const field = formatPath(path);
         if (await pulumi.isSecret(output)) {
-            const fix = "pass secrets in `givenSecrets`; if this is none, write pulumi.unsecret(VALUE)";
+            const fix = "pass secrets in `givenSecrets`; if this value is not a secret, write pulumi.unsecret(VALUE)";
             this.issues.push(
                 makeIssue("INPUT_SECRET", field, "is a secret, but would be written in plain text", { fix }),
             );

@@ -62,7 +62,7 @@ export class SiteDeadline {
     public requireOpen(title: string): void {
         if (this.isClosed)
             throw new pulumi.RunError(
-                `${title} comes after its site was planned\n  fix: declare it without waiting for a site's outputs; in a test or with the Automation API, pass the code that declares it to site.waitFor()`,
+                `${title} comes too late: its site has already been planned\n  fix: declare it without waiting for a site's outputs; in a test or with the Automation API, pass the code that declares it to site.waitFor()`,
             );
     }
 
@@ -74,7 +74,7 @@ export class SiteDeadline {
     /** Plans the site when that time is over. */
     public plan<T>(name: string, create: () => Promise<T>): Promise<T> {
         return requireBeforeEnd(
-            `the site "${name}" waits for a value that never comes\n  fix: take none of its inputs from its own outputs, or from those of its OpenStackHosts`,
+            `the site "${name}" waits for a value that never resolves\n  fix: do not derive the site's inputs from its own outputs, or from the outputs of its OpenStackHosts`,
             this.close().then(create),
         );
     }

@@ -106,7 +106,7 @@ function requireInTime({ type, name, isRetained }: Entry, item: WorkPlan["items"
     const title = `${type} "${name}"`;
     if (isLate && isResident(item.definition))
         throw new pulumi.RunError(
-            `${title} has persistent volumes, but comes after its site was planned, so they would be neither guarded nor backed up\n  fix: declare it outside of apply(), with Outputs in its definition; in a test or with the Automation API, pass the code that declares it to site.waitFor()`,
+            `${title} has persistent volumes, but is declared after its site was planned, so the volumes would be neither guarded nor backed up\n  fix: declare it outside of apply(), with Outputs in its definition; in a test or with the Automation API, pass the code that declares it to site.waitFor()`,
         );
     if (item.isHandedOver === true && !isRetained)
         throw new pulumi.RunError(
@@ -217,7 +217,7 @@ export class SiteWork implements ProgramResources {
         const { resource, type, name } = entry;
         const { site, inputs } = await this.readSite();
         requireBeforeEnd(
-            `${type} "${name}" waits for a resource that waits for it\n  fix: take the cycle out of its \`dependencies\`, its Outputs and the option dependsOn; an app or job also waits for the pools that can run it`,
+            `${type} "${name}" is part of a dependency cycle\n  fix: remove the cycle from its \`dependencies\`, its Outputs and the option dependsOn; an app or job also waits for the pools that can run it`,
             waitForRegistration(resource),
         ).catch(() => undefined);
         await entry.inputs.resolved;

@@ -57,7 +57,7 @@ async function killProcesses(settings, name) {
   const left = () => hostProcesses(settings, name);
   // A process may start another one just before it ends.
   const killLeft = () => left().map((pid) => signal(pid, "SIGKILL")).length > 0;
-  if (!(await waitWhile(killLeft, 10_000))) throw new Failure(`${name}: processes do not end: ${left().join(" ")}`);
+  if (!(await waitWhile(killLeft, 10_000))) throw new Failure(`${name}: these processes did not exit: ${left().join(" ")}`);
 }
 
 /** @returns {Promise<boolean>} false when `test` is still true after the time-out */

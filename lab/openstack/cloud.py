@@ -24,7 +24,7 @@ def wait_until(what, seconds, check):
     end = time.time() + seconds
     while not check():
         if time.time() > end:
-            sys.exit("%s: not there after %d s" % (what, seconds))
+            sys.exit("gave up waiting for %s after %d s" % (what, seconds))
         time.sleep(0.5)
 
 
@@ -200,7 +200,7 @@ def delete_object(cloud, kind, name):
     if not found:
         sys.exit("there is no %s %s" % (kind, name))
     remove(found)
-    wait_until("the end of %s %s" % (kind, name), 120, lambda: not find(found.id))
+    wait_until("the deletion of %s %s" % (kind, name), 120, lambda: not find(found.id))
 
 
 def empty_project(cloud):
@@ -209,7 +209,7 @@ def empty_project(cloud):
     compute, network, storage = cloud.compute, cloud.network, cloud.block_storage
     for server in compute.servers():
         compute.delete_server(server, force=True)
-    wait_until("the end of all servers", 180, lambda: not list(compute.servers()))
+    wait_until("the deletion of all servers", 180, lambda: not list(compute.servers()))
     for address in network.ips(project_id=mine):
         network.delete_ip(address)
     for router in network.routers(project_id=mine):
@@ -224,10 +224,10 @@ def empty_project(cloud):
         network.delete_network(one)
     for snapshot in storage.snapshots():
         storage.delete_snapshot(snapshot)
-    wait_until("the end of all snapshots", 120, lambda: not list(storage.snapshots()))
+    wait_until("the deletion of all snapshots", 120, lambda: not list(storage.snapshots()))
     for volume in storage.volumes():
         storage.delete_volume(volume, force=False)
-    wait_until("the end of all volumes", 120, lambda: not list(storage.volumes()))
+    wait_until("the deletion of all volumes", 120, lambda: not list(storage.volumes()))
     for group in network.security_groups(project_id=mine):
         if group.name != "default":
             network.delete_security_group(group)

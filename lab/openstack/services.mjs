@@ -103,7 +103,7 @@ export async function stop(settings, name, timeoutSec = 10) {
     for (const pid of left()) signal(pid, kind);
     await until(() => left().length === 0, seconds);
   }
-  if (left().length > 0) throw new Failure(`${name}: processes do not end: ${left().join(" ")}`);
+  if (left().length > 0) throw new Failure(`${name}: these processes did not exit: ${left().join(" ")}`);
   removeCgroup(cgroupOf(settings, name));
   rmSync(recordFile(settings, name), { force: true });
 }

@@ -14,7 +14,7 @@ export async function stopCloud(settings, wipe) {
   await releaseDisks(settings);
   if (wipe) for (const dir of [settings.state, settings.records, settings.config, settings.logs, settings.secrets, settings.clouds]) rmSync(dir, { recursive: true, force: true });
   const left = processesOf(settings);
-  if (left.length > 0) throw new Failure(`processes do not end: ${left.join(" ")}`);
+  if (left.length > 0) throw new Failure(`these processes did not exit: ${left.join(" ")}`);
 }
 
 async function stopServices(settings) {

@@ -112,7 +112,7 @@ async function admitStaleCheckout(
             throw new DeploymentRefused("nothing was changed");
     } else if ((mode === "refuse" ? lacksCommit : undoesOthers) === true)
         throw new DeploymentRefused(
-            `nothing was changed: this checkout may undo the last deployment\n  fix: get the deployed files first; to deploy this checkout all the same, ${adviseConsent(site.cluster, "rollback", "checkout")}`,
+            `nothing was changed: this checkout may undo the last deployment\n  fix: get the deployed files first; to deploy this checkout anyway, ${adviseConsent(site.cluster, "rollback", "checkout")}`,
         );
 }
 

@@ -61,7 +61,7 @@ async function checkVolumes(
         { cause: "the stack is destroyed", owner: "", volumes: [...new Set(found.flatMap(({ volumes }) => volumes))] },
     ];
     const notes = risks.some((risk) => risk.isProtected)
-        ? ["run up once before: the state still protects some of them"]
+        ? ["run up once first: the state still protects some of the resources with these volumes"]
         : [];
     if (!found.every(({ owner }) => confirms(site, "volumes", owner)))
         throw new UserError(

@@ -72,7 +72,7 @@ export async function preparePreview(stack: StackCommands): Promise<Pick<Recover
     const begun = [...listBegunChanges(state), ...listLeftovers(state)];
     if (begun.length > 0)
         warn(
-            `a run has begun to change ${listNames(begun)}; if it was interrupted, up also makes these as declared, or removes them`,
+            `a run has begun to change ${listNames(begun)}; if that run was interrupted, up will also bring these resources to their declared state, or remove them`,
         );
     return { before: state, context: contextOf(state) };
 }
@@ -100,7 +100,7 @@ export async function recover(stack: StackCommands, scope?: RunScope): Promise<R
         readsAll ? /^mesos:index:(MarathonApp|MarathonPod|WorkData)$/ : READABLE_TYPES,
     );
     if (begun.length === 0) return ready;
-    process.stderr.write(`reading what an interrupted run was changing: ${listNames(begun)}\n`);
+    process.stderr.write(`refreshing the resources that an interrupted run was changing: ${listNames(begun)}\n`);
     const { code, stderr } = await stack.tryCommand(
         ["refresh", ...UNATTENDED, "--skip-pending-creates", ...toTargets(begun)],
         {
@@ -110,7 +110,10 @@ export async function recover(stack: StackCommands, scope?: RunScope): Promise<R
         },
     );
     if (says(stderr, "lockedState")) return { ...ready, code, stderr };
-    if (code !== 0) warn("that could not be read; to find what is left of it, run up with --refresh");
+    if (code !== 0)
+        warn(
+            "the resources of the interrupted run could not be refreshed; to find their actual state, run up with --refresh",
+        );
     return ready;
 }
 
@@ -142,7 +145,8 @@ export async function clearCreations(stack: StackCommands, exported: StackState)
         if (doubtful.length === 0) await forgetCreations(stack, pending);
         return false;
     }
-    if (doubtful.length > 0) warn(`an interrupted run may have left these in the cloud: ${listNames(doubtful)}`);
+    if (doubtful.length > 0)
+        warn(`an interrupted run may have left these resources in the cloud: ${listNames(doubtful)}`);
     const providers = new Set(state.resources.map(({ urn, id = "" }) => `${urn}::${id}`));
     const records = leftovers.map((resource) => {
         const { urn, type, inputs, parent = "", provider = "" } = resource;
@@ -157,7 +161,7 @@ export async function clearCreations(stack: StackCommands, exported: StackState)
             provider: providers.has(provider) ? provider : undefined,
         };
     });
-    process.stderr.write(`removing what an interrupted run was creating: ${listNames(records)}\n`);
+    process.stderr.write(`removing the resources that an interrupted run was creating: ${listNames(records)}\n`);
     await stack.runCommand(["stack", "import"], { input: addResources(exported.text, records) });
     // No preview has shown these steps, so a host that is down must not fail the run.
     const consents = SERVICES.list(records).map(({ cluster = "", host }) => consentTo(cluster, "forget", host));

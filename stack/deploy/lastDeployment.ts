@@ -117,7 +117,7 @@ async function listMissingWork(folder: string, commit: string): Promise<string[]
     const commits = await runGit(folder, "log", "--no-show-signature", "--format=%h %an: %s", `HEAD..${commit}`);
     const files = await runGit(folder, "diff", "--name-only", `HEAD...${commit}`);
     return [
-        ...formatList("it would undo these commits:", commits?.split("\n")),
+        ...formatList("this run would undo these commits:", commits?.split("\n")),
         ...formatList("and their changes to:", files?.split("\n")),
     ];
 }

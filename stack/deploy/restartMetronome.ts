@@ -56,7 +56,7 @@ async function waitForLeader(servers: readonly Server[], { client, clock }: Rest
         }
         return undefined;
     };
-    return waitFor(findLeader, timeoutSec, () => new Error(`it has no leader after ${timeoutSec} s`), {
+    return waitFor(findLeader, timeoutSec, () => new Error(`Metronome has no leader after ${timeoutSec} s`), {
         clock,
         pauseMs: POLL_MS,
     });

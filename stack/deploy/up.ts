@@ -134,7 +134,7 @@ async function preview(up: UpRun): Promise<void> {
     if (up.skipsPreview) {
         if (up.isLarge)
             warn(
-                "without a preview, the whole state is written twice for each changed host or app; for many of them, leave out --skip-preview",
+                "without a preview, the whole state is written twice for each changed host or app; if many of them change, leave out --skip-preview",
             );
         return;
     }

@@ -31,7 +31,7 @@ function pruneBucket({ backend, project, name }: CommandStack, env: NodeJS.Proce
             timeout: BUCKET_TIMEOUT_MS,
         },
     );
-    if (status !== 0) throw new Error(stderr || `it takes longer than ${BUCKET_TIMEOUT_MS / 1000} s`);
+    if (status !== 0) throw new Error(stderr || `timed out after ${BUCKET_TIMEOUT_MS / 1000} s`);
 }
 
 /** Touches neither the state itself nor other stacks, and never fails. */

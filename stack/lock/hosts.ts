@@ -41,7 +41,7 @@ export function listLockHosts(plan: SitePlan): LockHost[] {
 /** Reads the state only if the stack file does not tell enough. A restore must work without it, so a failure is only logged. */
 export async function findLockHosts(location: StackLocation, log: (line: string) => void): Promise<LockHost[]> {
     const warn = (error: unknown): undefined => {
-        log(`hosts that only the state knows are not locked: ${firstLine(error)}`);
+        log(`hosts that are recorded only in the state are not locked: ${firstLine(error)}`);
     };
     // A first use may build the engine, which takes longer than a query or a lease. The verb reports a failure itself.
     await preparePulumi({ cwd: location.folder, needed: [] }).catch(() => undefined);

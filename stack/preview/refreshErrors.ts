@@ -18,7 +18,7 @@ export const findUnreadableInstances = (messages: readonly string[]): string[] =
 
 const addAdvice = (reason: string, names: readonly string[]): string =>
     reason.startsWith(UNREADABLE_STATE)
-        ? `${reason}; its own changes may be missing here. Make it active again, or give \`up --refresh\` the option \`--exclude '**::${names.join()}'\``
+        ? `${reason}; changes to the instance may be missing from this preview. Make the instance active again, or give \`up --refresh\` the option \`--exclude '**::${names.join()}'\``
         : reason;
 
 export function describeRefreshErrors(messages: readonly string[]): string[] {

@@ -64,12 +64,13 @@ const forbidden = [
         to: { path: "^cli/[^/]+/", pathNot: "^cli/$1/" },
     },
     {
-        comment: "Only the tree knows the verbs.",
+        comment:
+            "Of the files directly in cli/, only tree.ts, verb.ts and generate.ts may import from a verb's folder.",
         from: { path: "^cli/[^/]+$", pathNot: "^cli/(generate|tree|verb)\\.ts$" },
         to: { path: "^cli/[^/]+/" },
     },
     {
-        comment: "site/ knows what a program can be told, not how it works.",
+        comment: "site/ may import only a program's settings.ts, not its implementation.",
         from: { path: "^site/" },
         to: { path: "^programs/", pathNot: "/settings\\.ts$" },
     },
@@ -86,7 +87,8 @@ const forbidden = [
         to: { path: "^workloads/", pathNot: "^workloads/$1/" },
     },
     {
-        comment: "Verbs know the registry, not the workloads in it. `build` belongs to release builds.",
+        comment:
+            "cli/, operations/ and stack/ may import the registry of workloads, but no single workload. cli/build/ is exempt: it belongs to release builds.",
         from: { path: "^(cli|operations|stack)/", pathNot: "^cli/build/" },
         to: { path: "^workloads/[^/]+/" },
     },
