@@ -204,7 +204,7 @@ describe("work that waits for its site", () => {
 
     test("is checked when its values are known", async () => {
         const declared = run((site) => addApp(site, app("/a", { mem: site.cluster.apply(() => 64_000) })));
-        await expect(declared).rejects.toThrow(/has waited for Outputs was not deployed[^]*APP_FIT/);
+        await expect(declared).rejects.toThrow(/depends on Outputs was not deployed[^]*APP_FIT/);
     });
 
     test("cannot be handed over by an id that comes too late for its options", async () => {

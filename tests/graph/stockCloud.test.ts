@@ -205,8 +205,8 @@ test("what only a first boot uses replaces nothing, is named, and reaches the ne
     const otherKey = withKey(KEY.replace("AAA admin", "ABA admin"));
     const { errors, steps } = await site.up(assigned({ workers, site: otherKey }));
     expect([errors, steps.sort()]).toEqual([[], ["update w1-machine", "update w2-machine", "update w3-machine"]]);
-    expect(printed()).toContain("w[1-3]: the changed `userData` or `configDrive` reaches only new machines");
-    expect(printed()).toContain("the changed keys of openstack.keyPairs.admin reach only new machines");
+    expect(printed()).toContain("w[1-3]: the changed `userData` or `configDrive` applies only to new machines");
+    expect(printed()).toContain("the changed keys of openstack.keyPairs.admin apply only to new machines");
 
     await site.up(assigned({ workers: { ...workers, ...large }, site: otherKey }));
     expect([...site.state.values()].find(({ urn }) => nameOf(urn) === "w1-instance")?.inputs).toMatchObject({

@@ -87,10 +87,10 @@ export function testServedApps(createScheduler: () => Scheduler): void {
             withSite(async (site, [ours, theirs], port) => {
                 await ours.up([define("/web", "v1", port)]);
                 expect(await theirs.up([define("/blog", "v1", port)])).toContain(
-                    `serve /web at port ${port}, and it stays`,
+                    `serve /web at port ${port}, and that app keeps the address`,
                 );
                 expect(await ours.up([define("/web", "v1", port), define("/a", "v1", port)])).toBe("");
-                expect(ours.warnings.join()).toContain(`/a: stands by: port ${port} is already used by /web`);
+                expect(ours.warnings.join()).toContain(`/a: on standby: port ${port} is already used by /web`);
                 expect(await ours.up([define("/web", "v2", port), define("/a", "v1", port)])).toBe("");
                 await site.stopFollower();
                 await site.startFollower();

@@ -159,7 +159,7 @@ describe("the tasks of a host", () => {
     });
 
     test("are not shown in place of an app with the same name", async () => {
-        await expect(readTaskList(servers, { name: "w8" })).rejects.toThrow("can be app /w8, host w8");
+        await expect(readTaskList(servers, { name: "w8" })).rejects.toThrow("matches app /w8, host w8");
     });
 });
 

@@ -53,7 +53,7 @@ test.each([
 
 test("a packed file needs no settings, but must be in the project", () => {
     expect([renderNpmSettings("file:pm.tgz"), explainSource("file:pm.tgz", root, true)]).toEqual([{}, ""]);
-    expect(explainSource("file:../pm.tgz", root, false)).toContain("only this machine");
+    expect(explainSource("file:../pm.tgz", root, false)).toContain("only on this machine");
 });
 
 test.each(["components", "program"])(

@@ -482,13 +482,13 @@ describe("an agent that is declared drained", () => {
         const { strategy } = setUp();
         const [active, off] = [hostConfig("a1", agentService), hostConfig("a1", drained)];
         expect(strategy.previewChange(off, active)).toBe(
-            "drains: its tasks have up to 30 s to end, and no new ones come",
+            "drains: its tasks have up to 30 s to end, and no new tasks start",
         );
         const known = { ...off, marathon: { urls: ["http://m"] } };
         expect(strategy.previewChange(known, active)).toBe(
-            "drains: services start elsewhere first, other tasks have up to 30 s to end, and no new ones come",
+            "drains: services start elsewhere first, other tasks have up to 30 s to end, and no new tasks start",
         );
-        expect(strategy.previewChange(active, off)).toBe("takes tasks again (it is drained)");
+        expect(strategy.previewChange(active, off)).toBe("takes tasks again (it is currently drained)");
     });
 });
 

@@ -46,7 +46,9 @@ describe("a generated secret", () => {
         const { outputs, secretOutputs } = await update(false);
         expect(outputs["value"]).toMatch(/^[A-Za-z0-9]{32}$/);
         expect(secretOutputs).toContainEqual(["value"]);
-        expect(told).toEqual(Array(2).fill("s: regenerated; everything that uses it gets the new one in this run"));
+        expect(told).toEqual(
+            Array(2).fill("s: regenerated; everything that uses the secret gets the new value in this run"),
+        );
         expect(told.join()).not.toContain(outputs["value"]);
     });
 

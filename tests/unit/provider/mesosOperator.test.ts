@@ -79,7 +79,7 @@ describe("guarantees", () => {
 
     test("fail at once when all agents are there", async () => {
         await expect(mesosQuotaType(dependencies).create(inputs, false, context)).rejects.toThrow(
-            /HTTP 400.*\n.*guarantees above what the agents have/,
+            /HTTP 400.*\n.*a guarantee above the agents' total resources/,
         );
         master.intercept = (type) => (type === "UPDATE_QUOTA" ? { status: 501 } : undefined);
         await expect(mesosQuotaType(dependencies).create(inputs, false, context)).rejects.toThrow(

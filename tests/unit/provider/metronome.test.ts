@@ -277,7 +277,7 @@ describe("a job that depends on another", () => {
         await create(job, jobInputs({ id: "mail", run, dependencies: [{ id: "report" }] }));
         await update(job, "backup", jobInputs({ ...backup, description: "new" }));
         expect(messages.join()).toContain(
-            "mail will miss a run unless Metronome's leader restarts: it would start report instead",
+            "mail will miss a run unless Metronome's leader restarts: without a restart, Metronome would start report instead",
         );
         expect(finish("fetch")).toEqual(["report"]);
     });

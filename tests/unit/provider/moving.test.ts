@@ -124,7 +124,9 @@ test("an app that allows no additional instances is left for the drain", async (
     const upgradeStrategy = { minimumHealthCapacity: 0, maximumOverCapacity: 0 };
     await begin("app", app("/db", { instances: 1, upgradeStrategy }), ["a"]);
     cluster.agents = ["b"];
-    expect(await move("a")).toEqual(["/db ends here before it starts elsewhere: it allows no additional instances"]);
+    expect(await move("a")).toEqual([
+        "/db is stopped on this agent before it starts elsewhere: it allows no additional instances",
+    ]);
     expect(placesOf("/db")).toEqual(["a"]);
 });
 

@@ -247,7 +247,7 @@ describe("a machine", () => {
         const { type, context, lines } = world("", [ed]);
         const { outputs } = await type.create(inputs, false, context);
         expect(outputs["hostKeys"]).toEqual([ed]);
-        expect(lines.join("\n")).toContain("those of the first contact are recorded");
+        expect(lines.join("\n")).toContain("the keys from the first SSH connection are recorded instead");
     });
 
     test("is never identified by the network because the cloud does not answer", async () => {

@@ -40,7 +40,7 @@ test("the plan has the digest of a program, and the host gets its text only if i
 
 test("a program of another version than the plugin's may stay, but is not made up", () => {
     expect(requestFor(older, older).contents[BUNDLE]).toBeUndefined();
-    expect(() => requestFor(older, config)).toThrow(/planned by another version/);
+    expect(() => requestFor(older, config)).toThrow(/planned by a version of pulumi-mesos that differs/);
 });
 
 test("an upgrade restarts the service; the text that an earlier version recorded does not", () => {

@@ -82,7 +82,7 @@ describe("ZooKeeper", () => {
             return strategy.prepareChange({ ...prepared(config), before: member("m1") });
         };
         await expect(change({ m1: "follower", m2: "follower", m3: "leader" })).rejects.toThrow(
-            /m3, which leaves, is the leader: .*\n {2}fix: let another member lead \(on m3: systemctl restart zookeeper\), then run again/,
+            /m3 is being removed, but is the leader: .*\n {2}fix: let another member lead \(on m3: systemctl restart zookeeper\), then run again/,
         );
         await expect(change({ m1: "follower", m2: "leader", m3: "follower" })).resolves.toEqual([]);
     });
@@ -234,7 +234,7 @@ describe("ZooKeeper", () => {
         const stay = await strategy.prepareRemoval(all.slice(1));
         expect([...stay.keys()]).toEqual(["m2", "m3"]);
         expect(stay.get("m2")?.message).toMatch(
-            /^m2: removal: refused for the sake of the ZooKeeper ensemble: of 3 members 1 would be left serving \(m1\), 2 are needed[^]*put the host back.*PULUMI_MESOS_CONFIRM=test/,
+            /^m2: removal: refused for the sake of the ZooKeeper ensemble: only 1 of 3 members would still be serving \(remaining: m1\), but 2 are needed[^]*put the host back.*PULUMI_MESOS_CONFIRM=test/,
         );
         giveConsents("test:quorum:m2", "test:quorum:m3");
         expect((await strategy.prepareRemoval(all.slice(1))).size).toBe(0);
@@ -244,7 +244,7 @@ describe("ZooKeeper", () => {
         const strategy = new QuorumStrategy(new ZooKeeperEnsemble(zookeeper({ m1: "follower", m2: "leader" })));
         const stay = await strategy.prepareRemoval([prepared(member("m1")), prepared(member("m2"))]);
         expect(stay.get("m1")?.message).toMatch(
-            /0 would be left serving \(m3\)[^]*bring m3 back with pulumi-mesos up.*; to end the whole site, set `confirm: test:quorum:m1,test:quorum:m2`/,
+            /only 0 of 3 members would still be serving \(remaining: m3\)[^]*bring m3 back with pulumi-mesos up.*; to end the whole site, set `confirm: test:quorum:m1,test:quorum:m2`/,
         );
     });
 });
@@ -325,7 +325,9 @@ describe("Mesos masters", () => {
         await strategy.prepareChange(host);
         await strategy.waitUntilHealthy(host);
         expect(answers).toEqual([]);
-        expect(messages).toEqual(["stands by, registry recovered; m2 leads, with another password until its turn"]);
+        expect(messages).toEqual([
+            "stands by, registry recovered; m2 leads, and has a different password until it is updated",
+        ]);
     });
 
     test("leave their registry for later masters", () => {
@@ -438,7 +440,7 @@ describe("Mesos masters", () => {
             fakeClock(),
         );
         await expect(strategy.waitUntilHealthy(prepared(master("m1")))).rejects.toThrow(
-            "the master did not recover its registry",
+            "the master did not become healthy (registry recovered",
         );
     });
 
@@ -471,7 +473,7 @@ describe("Mesos masters", () => {
                 return strategy.waitUntilHealthy(host);
             };
             await expect(after(changed(["a", "z"], ["b", "z"]))).resolves.toBeUndefined();
-            await expect(after(changed(["a", "z"], ["a", "y"]))).rejects.toThrow("with all agents back");
+            await expect(after(changed(["a", "z"], ["a", "y"]))).rejects.toThrow("all agents registered again");
         });
 
         test("open their part of ZooKeeper to both passwords before the first member has the new one", async () => {
@@ -503,7 +505,7 @@ describe("Mesos masters", () => {
             const client = { ...zookeeper({}), shareOwnership: () => Promise.reject(new Error("no server answers")) };
             const strategy = new QuorumStrategy(new MasterQuorum(connect(healths), client), fakeClock());
             await expect(strategy.prepareChange(changed(["a", "old"], ["a", "new"]))).rejects.toThrow(
-                "m2: ZooKeeper: /mesos cannot be opened to the new password: no server answers",
+                "m2: ZooKeeper: cannot give the new password access to /mesos: no server answers",
             );
         });
     });

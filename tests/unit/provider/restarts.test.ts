@@ -41,6 +41,6 @@ describe("a service that is not healthy yet", () => {
 
     test("fails when it keeps ending", () =>
         expect(watch([2, 4, 7])).rejects.toThrow(
-            "a1: health: thing.service ends after each start, and was restarted 5 times",
+            "a1: health: thing.service exits after each start, and was restarted 5 times",
         ));
 });

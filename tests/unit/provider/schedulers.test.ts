@@ -76,7 +76,7 @@ test("a server is healthy when it answers and knows a leader", async () => {
     expect(messages).toEqual(["stands by; m2 leads"]);
     const alone = { "10.0.0.1": { leader: undefined } };
     await expect(strategyOf({ health: alone }).waitUntilHealthy(one)).rejects.toThrow(
-        "m1: health: Marathon is not healthy within 5 s: it knows no leader",
+        "m1: health: Marathon is not healthy within 5 s: it reports no leader",
     );
     await expect(strategyOf({}).waitUntilHealthy(one)).rejects.toThrow("it does not answer");
 });
@@ -129,10 +129,10 @@ test("a server with HTTPS cannot reach a leader without, and is healthy when it 
             ...to.one,
             before: trusting(`${first ?? ""}${second ?? ""}`),
         }),
-    ).rejects.toThrow("it knows no leader");
+    ).rejects.toThrow("it reports no leader");
     // A server that used HTTPS before must know its leader.
     await expect(strategyOf({ health: alone }).waitUntilHealthy({ ...one, before: secure })).rejects.toThrow(
-        "it knows no leader",
+        "it reports no leader",
     );
 });
 
@@ -160,7 +160,7 @@ test("a leader with the previous password is found during a change of the passwo
     expect(standby.messages).toEqual(["answers; it will find the leader when all servers have changed"]);
     // When the leader changes, all others have the new password.
     const last = prepared("m1", { config: withPreviousAccess(now, old), before: old, role: "leader" });
-    await expect(refusing.waitUntilHealthy(last.one)).rejects.toThrow("it knows no leader");
+    await expect(refusing.waitUntilHealthy(last.one)).rejects.toThrow("it reports no leader");
 });
 
 test("a server that joins while the password changes, or while TLS begins, is healthy when it answers", async () => {
@@ -172,7 +172,7 @@ test("a server that joins while the password changes, or while TLS begins, is he
 
     const secure = prepared("m1", { ...joining, config: hostConfig("m1", { ...service, tls: {} }) });
     const alone = { "10.0.0.1": { leader: undefined } };
-    await expect(strategyOf({ health: alone }).waitUntilHealthy(secure.one)).rejects.toThrow("it knows no leader");
+    await expect(strategyOf({ health: alone }).waitUntilHealthy(secure.one)).rejects.toThrow("it reports no leader");
     await strategyOf({ health: { ...alone, "10.0.0.2": serving["10.0.0.2"] } }).waitUntilHealthy(secure.one);
     expect(secure.messages).toEqual(waits);
 });

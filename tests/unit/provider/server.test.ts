@@ -165,7 +165,7 @@ test("a refresh finds what is there, and keeps the reason until an update succee
     const recorded = await failHalfWay();
     act = () => Promise.resolve({ id: "web", inputs: { role: "other" }, outputs: { version: 2 } });
     const refreshed = (await read(recorded)) as Failure;
-    expect(refreshed.message).toBe("the last change has failed half-way, the next up continues it: 2 of 3 done");
+    expect(refreshed.message).toBe("the last change failed partway, and the next up will resume it: 2 of 3 done");
     expect(refreshed.recorded).toMatchObject({ id: "web", isReadFirst: true, outputs: { version: 2 } });
     expect(await read(refreshed.recorded?.outputs ?? {})).toEqual(refreshed);
 

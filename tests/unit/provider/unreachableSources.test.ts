@@ -62,8 +62,10 @@ hostTest("python3")("one preview names every source that is gone, and what the s
     const result = await preview(goneSources());
     expect(result["faults"]).toEqual([
         expect.stringMatching(/^bm1: .* Mesos from \S+mesos.deb: HTTP Error 410.*\n.*no site runs without Mesos/),
-        expect.stringMatching(/^bm1: .* Metronome from \S+metronome.deb: HTTP Error 403.*\n.*no scheduled jobs/),
-        expect.stringMatching(/^bm1, bm2: .* Marathon from \S+none.tgz: .* no such file\n.*no apps/),
+        expect.stringMatching(
+            /^bm1: .* Metronome from \S+metronome.deb: HTTP Error 403.*\n.*everything except scheduled jobs/,
+        ),
+        expect.stringMatching(/^bm1, bm2: .* Marathon from \S+none.tgz: .* no such file\n.*everything except apps/),
     ]);
     expect(JSON.stringify(result)).not.toContain("s3cret");
 });
@@ -97,8 +99,11 @@ hostTest("python3")("a registry may ask for a login only if the site has one", a
 });
 
 test.each([
-    ["E: Unable to locate package marathon\nE: Unable to locate package metronome", /no apps.*\n.*no scheduled jobs/],
-    ["E: Version '1.11.30' for 'marathon' was not found", /no apps/],
+    [
+        "E: Unable to locate package marathon\nE: Unable to locate package metronome",
+        /everything except apps.*\n.*everything except scheduled jobs/,
+    ],
+    ["E: Version '1.11.30' for 'marathon' was not found", /everything except apps/],
     ["Error: Unable to find a match: restic metronome", /^give `metronome`/],
     ["E: Unable to locate package marathon-lb", /^$/],
 ])("advice for %j", (reason, advice) => {

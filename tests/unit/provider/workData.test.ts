@@ -176,9 +176,7 @@ describe.each([
 
     test("the last snapshot comes, and the preview says how old it is", async () => {
         await move({ ...SERVICE, backup: "mc" }, true);
-        expect(lines).toEqual([
-            expect.stringMatching(/b gets its snapshot of .* 3 h ago; what was done since then is lost/),
-        ]);
+        expect(lines).toEqual([expect.stringMatching(/b gets its snapshot of .* 3 h ago; any later changes are lost/)]);
         await move({ ...SERVICE, backup: "mc" });
         expect(mockHosts.b.files).toBe("saved");
     });

@@ -32,7 +32,7 @@ test("a previous password is locked out by a creation and an update, never by a 
     expect(await type.create(inputs, false, context)).toEqual({ id: "/marathon", outputs: {} });
     await type.update("/marathon", inputs, inputs, false, context);
     expect(calls).toEqual(["/marathon now", "/marathon now"]);
-    expect(messages).toEqual(["marathon: the previous password no longer opens 7 nodes of /marathon"]);
+    expect(messages).toEqual(["marathon: the previous password no longer gives access to 7 nodes of /marathon"]);
 });
 
 test("an update also logs in with the previous password, because the build store's nodes are not shared first", async () => {
@@ -72,7 +72,7 @@ test("a refresh detects another password, and keeps the state while ZooKeeper is
     expect(await open.type.read("/marathon", inputs, {}, context)).toMatchObject({
         inputs: { owner: { principal: "marathon", secret: "" } },
     });
-    expect(messages).toEqual(["marathon: /marathon is also open to another password than its owner's"]);
+    expect(messages).toEqual(["marathon: /marathon is also accessible with a password other than its owner's"]);
     const away = setUp({ isSoleOwner: () => Promise.reject(new Error("no ZooKeeper server gave a session")) });
     expect(await away.type.read("/marathon", inputs, {}, context)).toMatchObject({ inputs });
     expect(messages).toEqual(["marathon: kept as recorded: no ZooKeeper server gave a session"]);

@@ -90,7 +90,7 @@ describe("check and the load balancer agree", () => {
     });
 
     test.each<[string, string, string]>([
-        ["HAPROXY_0_BACKEND_WEIGHT", "2", "longest path"],
+        ["HAPROXY_0_BACKEND_WEIGHT", "2", "longest matching path"],
         ["HAPROXY_0_HTTP_BACKEND_PROXYPASS_PATH", "", "it is empty"],
         ["HAPROXY_0_BACKEND_HEAD", "backend {backend}\r\n  mode {mode}\r\n  timeout  server 5m\r\n", "templates"],
         ["HAPROXY_DEPLOYMENT_GROUP", "web", "blue-green"],

@@ -160,7 +160,7 @@ const quorums: Row[] = [
         { "masters zkSessionTimeoutSec": 60 },
         "ZK_SESSION",
         "masters.zkSessionTimeoutSec",
-        "ZooKeeper would use another timeout",
+        "is outside the range that ZooKeeper accepts, so ZooKeeper would use a different timeout",
     ],
     [
         "one id twice",
@@ -203,7 +203,7 @@ const quorums: Row[] = [
         { "masters agentPingTimeoutSec": 2 },
         "MASTERS_PATIENCE",
         "masters.agentPingTimeoutSec",
-        "agents would be given up before a ZooKeeper session ends",
+        "the masters would mark agents unreachable before a ZooKeeper session expires",
     ],
     [
         "a hasty registry",

@@ -71,7 +71,7 @@ test.each<[string, unknown, object, string]>([
         "an instance above the quota of its role",
         app({ cpus: 1 }),
         { ...own, quotas: { services: { limits: { cpus: 0.5 } } } },
-        "QUOTA_FIT apps/a.json: no instance can start: quotas.services.limits.cpus is less than its cpus",
+        "QUOTA_FIT apps/a.json: no instance can start: quotas.services.limits.cpus is less than the cpus of one instance",
     ],
     [
         "a job above the quota of Metronome's role",

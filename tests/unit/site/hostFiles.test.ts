@@ -138,7 +138,7 @@ test.each([
     ["[work]\nw1\n[wrok:vars]", 3, "no such group"],
     ["[work:children]\na\n[a:children]\nwork", 4, "contains itself"],
     ["work:\n  hosts:\n    - w1", 2, "must be a map"],
-    ["work:\n  w1:", 2, "no such part"],
+    ["work:\n  w1:", 2, "not allowed in a group"],
     ["work:\n  hosts:\n    w1:\n      rack: !vault |\n        $ANSIBLE_VAULT;1.1", 4, "encrypted"],
     ["#!/bin/sh\necho", undefined, "dynamic"],
     ["work:\n  hosts: w1\n  hosts: w2", 3, "already set"],

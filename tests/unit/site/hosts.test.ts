@@ -97,7 +97,7 @@ test("refuses ranges of hosts and addresses that do not match", () => {
         {
             code: "RANGE_LENGTH",
             path: 'hosts["bm[4-6]"].address',
-            message: "hosts and addresses do not pair up",
+            message: "the ranges of hosts and addresses differ in length",
             value: '"10.0.0.[4-7]"',
             allowed: 'a range over 3 numbers, as in "bm[4-6]"; this one spans 4',
         },

@@ -57,7 +57,7 @@ const unrestricted = { labels: { GPU_SCHEDULING_BEHAVIOR: "unrestricted" } };
 test.each([
     [{}, {}, ["gets no offers"]],
     [unrestricted, {}, ["gets no offers"]],
-    [{}, { marathon: withGpus }, ["Marathon declines"]],
+    [{}, { marathon: withGpus }, ["Marathon does not start it"]],
     [unrestricted, { marathon: withGpus }, []],
     [{ gpus: 1 }, { marathon: withGpus }, []],
     [{}, { marathon: { ...withGpus, settings: { gpu_scheduling_behavior: "unrestricted" } } }, []],

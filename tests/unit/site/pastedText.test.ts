@@ -269,7 +269,7 @@ describe.each([
     const levels = Array.from({ length: 40 }, (_, level) => `&a${level + 1} [*a${level}, *a${level}]`);
     test.each([
         ["password: @hidden", "line 2: plain value cannot start with reserved character @"],
-        ["password: *hidden", "line 2: * refers to an anchor"],
+        ["password: *hidden", "line 2: YAML reads a value that begins with * as an alias"],
         ["auth:\n\tpassword: hidden", "line 3: tabs are not allowed as indentation"],
         [`many: [&a0 x, ${levels.join(", ")}]`, "line 2: aliases repeat"],
     ])("names the cause of fault %#", (typed, cause) => {

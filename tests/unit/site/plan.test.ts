@@ -330,7 +330,7 @@ test("reports invalid YAML and a missing site", () => {
             code: "SITE_MISSING",
             path: 'config["pulumi-mesos:site"]',
             message: "the stack file declares no site",
-            fix: "see README.md for the shortest one",
+            fix: "see README.md for a minimal site",
         },
     ]);
 });

@@ -198,7 +198,7 @@ test.each<Row>([
     [
         "more than empty agents hold",
         app({ instances: 50, cpus: 1 }),
-        "APP_FIT_ROOM apps/a.json/instances: even empty pools hold only 12 of 50",
+        "APP_FIT_ROOM apps/a.json/instances: even with no other tasks, the pools have room for only 12 of 50",
     ],
 ])("warns about what may be intended: %s", (_what, definition, expected) =>
     expect(said({ "apps/a.json": definition })).toEqual([expect.stringContaining(`warned: ${expected}`)]),

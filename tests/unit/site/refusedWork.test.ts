@@ -120,7 +120,7 @@ const together: Row[] = [
     [
         "a host port on too few agents",
         both(app({ instances: 2, ...fixed, ...stopFirst }), app({ id: "/b", instances: 2, ...fixed, ...stopFirst })),
-        "APP_HOST_PORT apps/b.json: uses host port 31080, as /a does: together they need 4 agents, there are 3",
+        "APP_HOST_PORT apps/b.json: uses host port 31080, as /a does: together they need 4 agents, but there are only 3",
     ],
     [
         "apps that wait for each other",

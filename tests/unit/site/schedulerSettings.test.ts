@@ -62,8 +62,8 @@ test("a misspelt feature is refused", () => {
 });
 
 test.each([
-    ["marathon", { revive_offers_repetitions: 3 }, "1.11 does not know"],
-    ["marathon", { deprecated_features: "text_plain_tasks" }, "1.11 does not know"],
+    ["marathon", { revive_offers_repetitions: 3 }, "1.11 does not support"],
+    ["marathon", { deprecated_features: "text_plain_tasks" }, "1.11 does not support"],
     ["marathon", { app_info_module_execution_context_size: 2 }, "ignores"],
     ["metronome", { history_cont: 5 }, "ignores"],
     ["metronome", { mesos_failover_timeout: "7d" }, "not as days"],

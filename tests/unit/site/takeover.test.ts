@@ -83,7 +83,7 @@ test.each([
 });
 
 test.each([
-    [{ supervisor: "supervisord" }, "supervisord would start it again"],
+    [{ supervisor: "supervisord" }, "supervisord would restart the server"],
     [{ hasTls: true }, "turn TLS off first"],
     [{ loginDigest: "0" }, "another login owns its nodes"],
 ])("a server with %j is refused", (running, reason) => {

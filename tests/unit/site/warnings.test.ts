@@ -76,7 +76,7 @@ test.each<[string, Record<string, unknown>, string, string, string]>([
         { "masters recoveryAgentRemovalLimitPercent": 20 },
         "REMOVAL_LIMIT",
         "masters.recoveryAgentRemovalLimitPercent",
-        "the zone a is 34 % of the agents: if it is down for long after a change of the leader, each new leader stops, and its tasks are never replaced",
+        "the zone a is 34 % of the agents: if it stays down for long after a leader change, each new leading master exits, and the lost tasks are never replaced",
     ],
     [
         "Marathon's port",
@@ -90,7 +90,7 @@ test.each<[string, Record<string, unknown>, string, string, string]>([
         { "zookeeper adminPort": 9181, "zookeeper snapshots": true },
         "ZK_SNAPSHOT_VERSION",
         "zookeeper.snapshots",
-        "the version is not fixed: with an older one, anybody can read or replace ZooKeeper's data (CVE-2025-58457)",
+        "the version is not pinned: with an older version, anybody can read or replace ZooKeeper's data (CVE-2025-58457)",
     ],
     [
         "a whole pool at once",
@@ -134,7 +134,13 @@ test.each<[string, Record<string, unknown>, string, string, string]>([
         "frameworks.m.users[0]",
         "no pool creates this user; tasks fail on hosts without it",
     ],
-    ["a confirmation left in", { confirm: "small:data:bm1" }, "CONFIRM_SET", "confirm", "refused changes are allowed"],
+    [
+        "a confirmation left in",
+        { confirm: "small:data:bm1" },
+        "CONFIRM_SET",
+        "confirm",
+        "is set, so changes that up would otherwise refuse are allowed",
+    ],
 ])("warns about %s", (_what, changes, code, path, message) => {
     const warnings = warningsOf(changed(changes)).map((warning) => [warning.code, warning.path, warning.message]);
     expect(warnings).toContainEqual([code, path, message]);

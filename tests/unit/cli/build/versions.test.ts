@@ -48,7 +48,7 @@ test.each([
     [["--withdraw", "v3"], 2, /daily has no published run or followed tag "v3"/],
     [["--promote", "v1.1", "--withdraw", "v2"], 2, /--promote.*--withdraw|--withdraw.*--promote/],
     [["--resume", "--reason", "why not"], 2, /--reason needs/],
-    [["--resume"], 0, /does not hold its releases/],
+    [["--resume"], 0, /Releases are not on hold/],
     [["--promote", "v1.1", "--reason", "v2 is slow"], 0, /is promoted\.\nIt is now the latest run/],
     [["--list"], 0, /latest\n {4}promoted by .*: v2 is slow\n$/],
     [["--withdraw", runs[2]?.run ?? ""], 0, /is withdrawn\.\nThe latest run is daily\.el9-20261202/],

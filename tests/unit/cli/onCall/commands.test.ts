@@ -138,7 +138,7 @@ test("ssh --json without a command says how the host is reached", async () => {
 test.each<[string, string]>([
     ["tasks wbe", 'there is no app, pod, job, host, framework or task "wbe"'],
     ["tasks --kind job", "--kind job needs a name"],
-    ["logs 6f42aa48", `"6f42aa48" can be the tasks ${OLD_WEB}, ${WEB}: give the whole id`],
+    ["logs 6f42aa48", `"6f42aa48" matches the tasks ${OLD_WEB}, ${WEB}: give the whole id`],
     ["logs web -n many", '--lines is "many": a whole number or "all" is allowed'],
     ["logs w1 master", 'w1 has no service "master"; it has agent'],
     ["logs web agent", 'there is no host "web"; there are host w1'],

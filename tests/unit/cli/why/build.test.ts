@@ -101,7 +101,10 @@ test.each(["build/daily.el9", JOB])("`why %s` names what the run lacks", async (
 
 test.each([[[]], [["--cancel"]]])("`run` with %j names the command for a build", async (options) => {
     const { status, stderr } = await pulumiMesos("run", JOB, ...options, "-s", "test", "-C", folder);
-    expect([status, stderr]).toEqual([2, expect.stringContaining("fix: `pulumi-mesos build daily.el9` starts it")]);
+    expect([status, stderr]).toEqual([
+        2,
+        expect.stringContaining("fix: `pulumi-mesos build daily.el9` starts the build"),
+    ]);
 });
 
 test("the autoscaler and the roles' shares count the run", async () => {

@@ -52,7 +52,7 @@ test.each([500, 560, 590, 610, 650, 1100])("succeeds if Mesos gives the agent up
     const { outcome, sec, log } = await deploy({ givenUpSec });
     expect(outcome.kind).toBe("done");
     expect(sec).toBeLessThan(givenUpSec + MARATHON_SEC + 5);
-    expect(log.filter((line) => line.includes("until Mesos gives up w3"))).toHaveLength(1);
+    expect(log.filter((line) => line.includes("until Mesos gives up on w3"))).toHaveLength(1);
 });
 
 test("fails after twice its time limit if Mesos never does, names the agent, and is not to be rolled back", async () => {

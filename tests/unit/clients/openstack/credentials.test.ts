@@ -263,7 +263,7 @@ describe("credentials", () => {
 test("an openrc file with Windows line ends is named as the cause, unless its values are not used", () => {
     const env = { OS_AUTH_URL: "http://k/v3\r", OS_USERNAME: "ann\r", OS_PASSWORD: "hidden\r" };
     expect(() => readCloudSettings({}, around({}, env))).toThrow(
-        /^a carriage return ends OS_AUTH_URL, OS_PASSWORD, OS_USERNAME: the openrc file has Windows line ends\n {2}fix: tr -d '\\r'/,
+        /^there is a carriage return at the end of OS_AUTH_URL, OS_PASSWORD, OS_USERNAME: the openrc file has Windows line ends\n {2}fix: tr -d '\\r'/,
     );
     expect(() => readCloudSettings({}, around({}, { OS_CLOUD: "one\r" }))).toThrow("Windows line ends");
     const unused = around({ "/site/clouds.yaml": clouds }, { OS_AUTH_URL: env.OS_AUTH_URL });

@@ -53,7 +53,7 @@ test.each<[string, object, string[], Capacity[]?]>([
     [
         "too few ports",
         { portDefinitions: [{ port: 0 }, { port: 0 }] },
-        ["no pool can hold one instance: it needs 2 ports, and the resources that it accepts have fewer"],
+        ["no pool can hold one instance: it needs 2 ports, but the resources that it accepts include fewer ports"],
         [agent("w1", { ports: [[31000, 31000]] })],
     ],
     [
@@ -95,7 +95,11 @@ test.each<[string, object, string[], Capacity[]?]>([
     ],
     ["UNLIKE with an attribute that no agent has", { constraints: [["disk", "UNLIKE", "ssd"]] }, []],
     ["a system port", mapped(80), ["no pool can hold one instance: host port 80 is outside every pool's ports"]],
-    ["one port on each agent", { ...mapped(31080), instances: 6 }, ["even empty pools hold only 5 of 6 instances"]],
+    [
+        "one port on each agent",
+        { ...mapped(31080), instances: 6 },
+        ["even with no other tasks, the pools have room for only 5 of 6 instances"],
+    ],
     ["no instances", { cpus: 99, instances: 0 }, []],
     [
         "agents that are reserved for another role",
@@ -142,7 +146,7 @@ describe("conflicts", () => {
                 { id: "/a", instances: 3, ...mapped(31080) },
                 { id: "/b", instances: 3, ...mapped(31080) },
             ],
-            ["/b uses host port 31080, as /a does: together they need 6 agents, there are 5"],
+            ["/b uses host port 31080, as /a does: together they need 6 agents, but there are only 5"],
         ],
         [
             "the same host port on enough agents",

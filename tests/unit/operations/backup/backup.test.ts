@@ -167,7 +167,7 @@ describe("backup", () => {
     });
 
     test.each<[string, () => unknown]>([
-        ["no host leads", () => findOnHosts({ error: "no route" })],
+        ["no host is the leader", () => findOnHosts({ error: "no route" })],
         [
             "Unauthorized",
             () =>
@@ -268,7 +268,7 @@ describe("after a deployment, the state", () => {
         createContext({}, {}, {});
         await backUpDeployed(deployed(FIRST));
         createContext({ to: "backups" });
-        await expect(backUpDeployed(deployed(FIRST), true)).rejects.toThrow("ends with this job");
+        await expect(backUpDeployed(deployed(FIRST), true)).rejects.toThrow("is lost when this CI job ends");
         jest.spyOn(store, "publishFolder").mockRejectedValue(new Error("the disk is full"));
         await expect(backUpDeployed(deployed(FIRST))).rejects.toThrow("the disk is full");
         expect(folders.size).toBe(0);

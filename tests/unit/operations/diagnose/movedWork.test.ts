@@ -51,5 +51,5 @@ test.each([
     const healthy = makeAnswer({ kind: "agent", name, summary: "It runs as declared." });
     const answer = await addFormerServices(healthy, site as unknown as OpenSite, {} as Ssh);
     expect(answer.state).toBe(state);
-    expect(JSON.stringify(answer).includes("bm5 has returned with production-pilot")).toBe(state === "wrong");
+    expect(JSON.stringify(answer).includes("bm5 is back and still has production-pilot")).toBe(state === "wrong");
 });

@@ -247,7 +247,7 @@ test("Marathon gets no offers while it is not connected to Mesos", () => {
 test("an app that is declared with no instances runs as declared", () => {
     expect(ask(app({ instances: 0 }))).toMatchObject({
         state: "asDeclared",
-        summary: "/shop/web runs no instance, and none is declared.",
+        summary: "/shop/web runs no instances, as declared.",
     });
 });
 

@@ -26,9 +26,9 @@ test.each<[string, string]>([
 
 test("a name of several things is refused with all of them", () => {
     expect(() => findTarget("nightly", targets)).toThrow(
-        new UsageError('"nightly" can be job nightly, pod /nightly: give the whole name, or --kind'),
+        new UsageError('"nightly" matches job nightly, pod /nightly: give the whole name, or --kind'),
     );
-    expect(() => findTarget("shop", targets)).toThrow(/^"shop" can be app \/shop\/database, app \/shop\/web: give/);
+    expect(() => findTarget("shop", targets)).toThrow(/^"shop" matches app \/shop\/database, app \/shop\/web: give/);
 });
 
 test("an unknown name gets a suggestion, or the names that there are", () => {

@@ -59,13 +59,13 @@ test("variables are shown by their names in the stack file; a secret is never sh
 test("another connection runs nothing", () => {
     const environment = (address: string) => ({ environment: { [stepVariables.connection]: address } });
     expect(describeAll([step("bm4/cvmfs", "update", environment("a"), environment("b"), ["environment"])])).toEqual([
-        ["setup step cvmfs has other settings, and does not run again, on 1 host: bm4"],
+        ["setup step cvmfs has changed settings, but does not run again on 1 host: bm4"],
     ]);
 });
 
 test("a removed step is undone, or forgotten if it has no undo script", () => {
     expect(describeAll([step("bm4/a", "delete", { undo: true }), step("bm4/b", "delete", {})])).toEqual([
         ["will undo setup step a on 1 host: bm4"],
-        ["setup step b is removed, and what it did stays, on 1 host: bm4"],
+        ["setup step b is removed without being undone on 1 host: bm4"],
     ]);
 });

@@ -41,7 +41,7 @@ test("an unreachable host stops the restore", () => {
 
 test("a stopped quorum is left for pulumi up, even if the third host is unreachable", () => {
     const states = { a: withData, b: { ...withData, active: false }, c: { error: "c: no answer" } };
-    expect(decide(states)).toEqual({ action: "leave", reason: "there is data for a quorum on a, b" });
+    expect(decide(states)).toEqual({ action: "leave", reason: "a quorum of members has data: a, b" });
     expect(decide({ a: withData })).toMatchObject({ action: "leave" });
     expect(decide({ a: withData, b: withData, c: empty }, { replace: true })).toEqual({
         action: "install",

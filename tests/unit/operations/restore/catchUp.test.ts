@@ -141,7 +141,7 @@ describe("a declared app", () => {
 
     test("asks before it drops a volume that the declaration lacks", () => {
         expect(losses(plan({ declared: db("v2", {}, "other"), found: [holding(1, 2)] }))).toEqual([
-            'app /db: declared with other volumes than it has; LOST: 1 running instance, volume "data" on bm1',
+            'app /db: its declared volumes differ from those on the agents; LOST: 1 running instance, volume "data" on bm1',
         ]);
     });
 

@@ -175,7 +175,7 @@ describe("the data of a whole site", () => {
         expect(steps.lines).toEqual([]);
         expect(progress.results).toEqual([
             "data files: NOT restored on a4, which does not answer",
-            "data files: left alone on a1, which has it",
+            "data files: left alone on a1, which already has the data",
             "data files: NOT restored, because /a2 on a2 has files; to replace them: restore --data files --replace files@a2",
             "data files: NOT restored on a3: there is no snapshot",
             "data db: left alone on a2.test, which has the volumes",

@@ -81,7 +81,7 @@ test("a rule matches by ports and remote group", async () => {
 });
 
 test("an unknown type is an error, not a missing resource", async () => {
-    await expect(findIds(cloud({}), "openstack:dns/zone:Zone", {})).rejects.toThrow(/cannot be found/);
+    await expect(findIds(cloud({}), "openstack:dns/zone:Zone", {})).rejects.toThrow(/cannot be looked up/);
 });
 
 describe("an image whose name now refers to another image", () => {

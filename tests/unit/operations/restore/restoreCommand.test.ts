@@ -122,7 +122,7 @@ describe.each([
     test.each<[RescueOptions, string]>([
         [{ replace: "other" }, "--replace must repeat the name of the cluster, which is c"],
         [{ data: false, replace: "db" }, "--replace must repeat the name of the cluster"],
-        [{ data: "db", replace: "c" }, "--replace must repeat its name"],
+        [{ data: "db", replace: "c" }, "--replace must repeat the name of the data"],
         [{ data: "none" }, "backup.data has db"],
         [{ data: false, at: "2027-01-01" }, "none is restored"],
         [{ data: "db", survivor: "m1" }, "do not apply"],

@@ -160,6 +160,6 @@ describe("the hosts' marks of an unfinished restore", () => {
         expect(steps).toEqual(expect.arrayContaining(UNMARK));
         jest.mocked(finishRestore).mockRejectedValue(new Error("timed out"));
         expect(await restore()).toBe(true);
-        expect(log).toContain("warning: a host still has the mark of this restore: timed out");
+        expect(log).toContain("warning: a host still records this restore as unfinished: timed out");
     });
 });

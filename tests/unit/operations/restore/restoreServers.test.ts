@@ -332,7 +332,8 @@ describe("a step that fails", () => {
             if (line === STOP_MASTERS) continue;
             steps = new Steps();
             steps.fail(line.split(" + ")[0] ?? "", new UserError("it failed"));
-            const message = index > ALL_STEPS.indexOf(HOLD) ? /^it failed\n.*schedulers stay away/ : /^it failed$/;
+            const message =
+                index > ALL_STEPS.indexOf(HOLD) ? /^it failed\n.*schedulers stay disconnected/ : /^it failed$/;
             await expect(restore(EVERYTHING)).rejects.toThrow(message);
             expect(steps.lines).toEqual(ALL_STEPS.slice(0, index + 1));
         }

@@ -214,8 +214,8 @@ describe("secret settings", () => {
         });
         expect(parse(readText(".before-restore"))).toHaveProperty("config", config);
         expect(log.slice(1).map((line) => line.split(" ").slice(1, 5).join(" "))).toEqual([
-            'p:site["logins"][2] is newer than',
-            'p:site["logins"][0] is newer than',
+            'p:site["logins"][2] was set after',
+            'p:site["logins"][0] was set after',
             "p:changed was set again",
         ]);
     });

@@ -45,7 +45,7 @@ test("apps are read after an event, and regularly without one; the last ones sta
     const count = seen.length;
     await until(() => failures > 1);
     expect([seen.length, lines.length]).toEqual([count, 1]);
-    expect(lines[0]).toMatch(/^the last known apps stay in use: /);
+    expect(lines[0]).toMatch(/^cannot update the list of apps, so the previous list stays in use: /);
 
     answer = { apps: [] };
     status = 200;

@@ -350,7 +350,7 @@ test("a survey does not take silence, or hidden roles, for an empty answer", asy
     expect(await surveyor.survey(0)).toEqual({ agents: [], roles: undefined, waiting: [work(1)] });
     expect((await surveyor.survey(1000))?.waiting).toEqual([work(1, { isUnconfirmed: true })]);
     expect((await surveyor.survey(200_000))?.waiting).toEqual([]);
-    expect(surveyor.listTroubles(200_000).join()).toMatch(/view_roles.*what waits in Metronome/);
+    expect(surveyor.listTroubles(200_000).join()).toMatch(/view_roles.*the waiting work in Metronome/);
     readMaster.mockRejectedValue(new Error("HTTP 503"));
     expect(await surveyor.survey(201_000)).toBeUndefined();
 });

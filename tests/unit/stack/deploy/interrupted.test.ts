@@ -37,7 +37,7 @@ describe("begun updates and deletions", () => {
             showErrors: true,
         });
         expect(contextIn(engine.find("refresh")?.env)).toEqual({ purpose: "recover", interrupted: [web.urn] });
-        expect(written.errors).toMatch(/^reading .*: web\n$/);
+        expect(written.errors).toMatch(/^refreshing .*: web\n$/);
     });
 
     const WORK = ["MarathonApp", "MarathonPod", "WorkData"];

@@ -37,7 +37,7 @@ test("the store knows the campaigns, they know the store, and a builder without 
     ).toMatchObject({
         releases: { store: "http://10.0.0.21:8731/", build: "daily.el9", run: RUN, delivery: "web", format: "tarball" },
     });
-    expect(JSON.stringify(warningsOf(siteWith()))).toContain("none of these validates daily.el9-arm");
+    expect(JSON.stringify(warningsOf(siteWith()))).toContain("none of these validations covers daily.el9-arm");
 });
 
 test.each([
@@ -91,5 +91,5 @@ test.each([
 
 test("a release that tasks cannot get is refused", () => {
     const site = siteWith({ "workloads builds deliveries": {}, "workloads productions": {} });
-    expect(faultsOf(site)).toMatchObject([{ message: "no delivery takes this release to where tasks can use it" }]);
+    expect(faultsOf(site)).toMatchObject([{ message: "no delivery makes this release available to tasks" }]);
 });

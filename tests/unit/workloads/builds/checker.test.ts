@@ -271,7 +271,7 @@ describe("on GitLab", () => {
         forge.runPipeline(1, { sha: commitOf(1) });
         forge.runPipeline(1, { sha: commitOf(1), project_id: FORK, ref: BRANCH, source: "external" });
         await finishCheck("passed");
-        expect(checker.troubles).toEqual([expect.stringContaining("hide its own pipeline 1")]);
+        expect(checker.troubles).toEqual([expect.stringContaining("hides the request's own pipeline 1")]);
         forge.runPipeline(1, { sha: commitOf(1) });
         await advance();
         expect([checker.troubles, forge.shownIn(1)]).toEqual([[], "success"]);

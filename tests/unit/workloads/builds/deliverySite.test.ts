@@ -73,7 +73,7 @@ test.each([
     [{ dir: "/srv/100%" }, ".dir", "absolute path"],
     [{ cvmfs: { repository: "b.example.org" } }, ".cvmfs", "owner"],
     [{ cvmfs: { repository: "/cvmfs/b.example.org" } }, ".cvmfs.repository", "full name"],
-    [grid, ".releases[0]", "grid already delivers it"],
+    [grid, ".releases[0]", "grid already delivers this release"],
     [{ packages: { ...packages, name: "My_SW" } }, ".packages.name", "lower-case"],
     [
         { dir: "/srv/d", packages: { ...packages, signingKeyFile: "/srv/d/files/k" } },

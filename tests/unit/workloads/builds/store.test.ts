@@ -164,9 +164,9 @@ test.each<[string, Partial<RunResult>, RegExp]>([
     [
         "a list that leads out of the store",
         { lists: { [`TARS/${ARCH}/dist/a/b/c`]: "../../../../../../etc/passwd" } },
-        /not a list of aliBuild/,
+        /not a valid entry of aliBuild's dependency lists/,
     ],
-    ["a list at another path", { lists: { "../../x": "y" } }, /not a list of aliBuild/],
+    ["a list at another path", { lists: { "../../x": "y" } }, /not a valid entry of aliBuild's dependency lists/],
 ])("%s: nothing is published, and the reason and the logs are kept", async (_what, more, reason) => {
     uploadRun("r1", { zlib: "z" }, more);
     const store = openStore();

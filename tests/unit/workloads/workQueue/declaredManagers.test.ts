@@ -95,7 +95,11 @@ test("the framework does not answer a challenge that it could have set", async (
     const manager = await startManager("own");
     manager.challenge = "framework-0123";
     const watcher = await watch(manager.port, announce(manager.port));
-    await until(async () => !(await isServed(watcher)) && /repeats a challenge/.test(watcher.managers[0]?.error ?? ""));
+    await until(
+        async () =>
+            !(await isServed(watcher)) &&
+            /replayed one of the framework's own authentication challenges/.test(watcher.managers[0]?.error ?? ""),
+    );
     expect(manager.questions).toEqual([]);
 });
 

@@ -237,7 +237,9 @@ describe("managers of CCTools 7.16", () => {
         expect(await watcher.readBacklogs()).toEqual([]);
         catalog.records = [{ ...listed, lastheardfrom: now() + 60 }];
         expect(await watcher.readBacklogs()).toEqual([]);
-        expect(watcher.managers[0]?.error).toBe(`cannot reach the manager at ${one.address}: another manager answers`);
+        expect(watcher.managers[0]?.error).toBe(
+            `cannot reach the manager at ${one.address}: a different manager answers at this address`,
+        );
     });
     test("get no workers if an older manager of another kind has their name", async () => {
         const [one, older] = [await startManager(), await startManager()];

@@ -68,7 +68,7 @@ test.each([
     [
         "workQueue716",
         76,
-        "work_queue_worker does not fit the manager (CCTools 7.16.4 FINAL, Work Queue protocol 11); name a program or image of CCTools 7.5 to 7.17",
+        "work_queue_worker is incompatible with the manager (CCTools 7.16.4 FINAL, Work Queue protocol 11); name a program or image of CCTools 7.5 to 7.17",
     ],
     ["workQueue716", 0, "disconnects work_queue_worker at once"],
     ["vine716", 127, "vine_worker cannot be run"],
