@@ -47,7 +47,9 @@ test("a reader finds tasks, reads the output of its users only, and changes noth
         new AgentClient({ host: "w1", address: "127.0.0.1", port: agent.port }, loginOf(reader), { route: {} });
     expect((await connect("shop").listTasks()).tasks.map(({ id }) => id)).toEqual([listed.id]);
     expect(await connect("shop").readOutput(listed, "stderr", 0)).toHaveProperty("data");
-    await expect(connect("other").readOutput(listed, "stderr", 0)).rejects.toThrow("to the reader other (HTTP 403)");
+    await expect(connect("other").readOutput(listed, "stderr", 0)).rejects.toThrow(
+        "denies the reader other access (HTTP 403)",
+    );
     await expect(
         mesos.callOperatorApi("DEACTIVATE_AGENT", { deactivate_agent: { agent_id: { value: slaves[0].id } } }),
     ).rejects.toThrow(/403/);

@@ -109,12 +109,12 @@ test.each([
     [
         "a pool that waits for its own site",
         `const { site, masters } = declareSite("zk", 1, ["10.1.0.4"]); masters.urn.apply(() => new mesos.AgentPool("late", { site, resources, hosts: [] }));`,
-        /AgentPool "late" comes after its site was planned/,
+        /AgentPool "late" comes too late: its site has already been planned/,
     ],
     [
         "an input from the site's own outputs",
         `const { site, masters } = declareSite("zk", 1, ["10.1.0.4"]); new mesos.AgentPool("loop", { site, resources, hosts: [], dataDir: masters.urn });`,
-        /the site "zk" waits for a value that never comes/,
+        /the site "zk" waits for a value that never resolves/,
     ],
     [
         "one cluster twice",
@@ -173,7 +173,7 @@ test("two sites are built side by side, and the verbs find each in the state", (
     expect(state).toContain("siteRecord");
     expect(state).not.toContain(secret);
     const list = (...args: string[]) => stack.tool("backup", "list", ...args);
-    expect(list().stderr).toContain("say which site: --cluster NAME; there are masters");
+    expect(list().stderr).toContain("choose a site with --cluster NAME; the stack has masters");
     expect(list("--cluster", "masters1").stdout).toContain("has no backups");
     expect(list("--cluster", "masters2").stderr).toContain("the program declares no backup");
 });

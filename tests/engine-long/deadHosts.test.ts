@@ -54,7 +54,7 @@ describe("an agent that is down", () => {
         change("secrets", { generation: 2 });
         const up = stack.up();
         expect(up).toEqual(succeeded);
-        expect(up.text).toMatch(/bm5: .* stays pending.*\n.*misses new secrets/);
+        expect(up.text).toMatch(/bm5: .* stays pending.*\n.*has not received the new secrets/);
         const secretOf = (host: string) =>
             (JSON.parse(stack.readFile(host, "/etc/mesos/agent-credential.json")) as { secret: string }).secret;
         const secrets = [secretOf("bm4"), secretOf("bm5")];

@@ -52,7 +52,7 @@ test("a lost passphrase is replaced, and secrets that are newer than the backup 
     env["PULUMI_CONFIG_PASSPHRASE"] = "a new one";
     expect(await run("backup", "--to", "other")).toContain("can only be restored with the stack's own key");
     const text = await run(...RESTORE, "--discard-state");
-    expect(text).toContain("newer is newer than the backup");
+    expect(text).toContain("newer was set after the backup");
     expect(text).toContain("principal-agent was set again");
     expect(readFile("Pulumi.test.yaml.before-restore")).toBe(before);
     await expectSecrets();

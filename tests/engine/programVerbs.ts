@@ -15,7 +15,7 @@ export const RUNS: readonly VerbRun[] = [
     { verb: "check", args: "", shows: /site shop: no errors/ },
     { verb: "plan", args: "", shows: /\/shop\/web/ },
     { verb: "picture", args: "", shows: /w1/ },
-    { verb: "pin", args: "", shows: /no source lacks a checksum/ },
+    { verb: "pin", args: "", shows: /every source already has a checksum/ },
     { verb: "preview", args: "--expect-no-changes", shows: /unchanged/ },
     { verb: "stack", args: "output cluster", shows: /^shop$/m },
     { verb: "config", args: "--json", shows: /\{/ },

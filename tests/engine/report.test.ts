@@ -97,5 +97,5 @@ test("a change of everything: dangers, the order with the leader last, drift, an
 
 test("wrong usage is named", () => {
     const { status, stderr } = stack.tool("report", "--fail-on", "quorums");
-    expect([status, stderr.split("\n")[0]]).toEqual([2, "--fail-on does not know quorums"]);
+    expect([status, stderr.split("\n")[0]]).toEqual([2, "--fail-on does not accept quorums"]);
 });

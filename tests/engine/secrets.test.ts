@@ -86,7 +86,7 @@ test("another stack that declares the running site changes no host until it has 
         other.deploy("--target", "**SiteSecrets**");
         cpSync(stack.hosts, other.hosts, { recursive: true });
         other.done();
-        const refusal = "this site runs with secrets that the stack does not know";
+        const refusal = "this site runs with secrets that are not in the stack's state";
         expect(other.up()).toEqual({ ok: false, text: expect.stringContaining(refusal) as string });
         expect(other.done()).toEqual([]);
         rmSync(join(other.dir, "state", ".pulumi", "stacks"), { recursive: true });

@@ -149,7 +149,7 @@ describe("in a program", () => {
         useWeb({ TEST_CRASHES: "yes" });
         const { text } = stack.up();
         expect(text).toContain("rolled back to the previous version");
-        expect(text).not.toContain("waits for a resource that waits for it");
+        expect(text).not.toContain("is part of a dependency cycle");
     });
 
     test("apps that wait for each other end the run with an error", () => {
@@ -158,7 +158,7 @@ describe("in a program", () => {
         );
         expect(stack.preview()).toEqual({
             ok: false,
-            text: expect.stringContaining('MarathonApp "a" waits for a resource that waits for it') as unknown,
+            text: expect.stringContaining('MarathonApp "a" is part of a dependency cycle') as unknown,
         });
         useApps("");
     });

@@ -67,7 +67,7 @@ describe("changes by hand", () => {
         await operatorCall("DRAIN_AGENT", { drain_agent: { agent_id: { value: id }, mark_gone: false } });
         await eventually("bm4 is drained", async () => ((await agentIds())["bm4"] === undefined ? true : undefined));
 
-        expect(await preview("--refresh")).toContain("bm4: the master gives it no tasks: it was drained");
+        expect(await preview("--refresh")).toContain("bm4: the agent gets no tasks: it was drained");
         const told = await up("--refresh");
         expect(told).toContain("bm4: reactivated: takes tasks again");
         await healthy();
@@ -152,7 +152,7 @@ describe("a pool grows and shrinks", () => {
         declare((site) => {
             Object.assign(site.pools["relval"] ?? {}, { state: "drained" });
         });
-        expect(await preview()).toContain("bm6: drains: its tasks have up to 600 s to end, and no new ones come");
+        expect(await preview()).toContain("bm6: drains: its tasks have up to 600 s to end, and no new tasks start");
         await up();
         await framework.reaches("moved", "TASK_KILLED", 10);
         await framework.teardown();
@@ -160,7 +160,7 @@ describe("a pool grows and shrinks", () => {
         await up("--refresh", "--expect-no-changes");
 
         declare();
-        expect(await preview()).toContain("bm6: takes tasks again (it is drained)");
+        expect(await preview()).toContain("bm6: takes tasks again (it is currently drained)");
         await up();
         await healthy();
         expect(await agentIds()).toEqual(ids);
@@ -280,7 +280,7 @@ describe("while clients use an app", () => {
             }
         });
         expect(await preview()).toMatch(
-            /drains: services start elsewhere first, other tasks have up to \d+ s to end, and no new ones come/,
+            /drains: services start elsewhere first, other tasks have up to \d+ s to end, and no new tasks start/,
         );
         expect(await upUnderLoad()).toMatch(/\/e2e\/web: \d instances? moved/);
         expect(await hostsOfWeb()).not.toContain(drained);

@@ -63,7 +63,7 @@ describe("clients do not notice", () => {
             expect(await failingUp()).toContain("1 has not passed the readiness check");
             expect(await appNow("web")).toMatchObject({ tasksRunning: 4 });
             const { code, text } = await tryVerb("reboot", QUORUM[0]);
-            expect([code, text]).toEqual([1, expect.stringMatching(/unfinished updates:\s+\/web: /)]);
+            expect([code, text]).toEqual([1, expect.stringMatching(/updates are unfinished:\s+\/web: /)]);
             writeNextVersion();
             await changeSite((site) => setFields(site, "marathon", { onFailure: "rollBack" }));
             await waitForVersion(clients);

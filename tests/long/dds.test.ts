@@ -183,7 +183,7 @@ test("with its session all agents end, nothing is started again, and it is said 
         return now?.state.startsWith("over: ") === true ? now : undefined;
     });
     expect(over.state).toMatch(
-        /nothing listens at .*; all agents have ended, and none are started until there is another package/,
+        /nothing listens at .*; all agents have ended, and none are started until there is a new worker package/,
     );
     await eventually("no trace", async () => ((await traces()).length === 0 ? true : undefined));
     id = await startSession();

@@ -92,7 +92,7 @@ test.each(losses.slice(-countRuns(2)))("$kind is lost, and changes nothing when 
     const files = await listFiles();
     checksOfFiles.push(async () => expect(await listFiles()).toBe(files));
     await until("status names the host", async () =>
-        expect((await tryMesos("status")).text).toContain(`${host} has returned with`),
+        expect((await tryMesos("status")).text).toContain(`${host} is back and still has`),
     );
     await awaitMoreJobs();
     for (const check of checksOfFiles) await check();
@@ -108,6 +108,6 @@ test("a new tag passes through all the new hosts, and nothing is left to change"
     await awaitLatest("v2");
     await checkUploads();
     for (const check of checksOfFiles) await check();
-    expect((await tryMesos("status")).text).not.toMatch(/has returned|pending/);
+    expect((await tryMesos("status")).text).not.toMatch(/is back|pending/);
     await mesos("preview --expect-no-changes --suppress-outputs");
 });

@@ -122,7 +122,7 @@ test("the dead host returns, computes nothing, is named, and is cleaned by the n
     await powerOn(SECOND);
     const left = await readResults(SECOND);
     await eventually("status names it", async () =>
-        (await tryVerb("status")).text.includes(`${SECOND} has returned with`) ? true : undefined,
+        (await tryVerb("status")).text.includes(`${SECOND} is back and still has`) ? true : undefined,
     );
     await waitForJobs(THIRD, (await readResults(THIRD)).length + 20);
     expect([await isActive(SECOND), await readResults(SECOND)]).toEqual([false, left]);
@@ -132,5 +132,5 @@ test("the dead host returns, computes nothing, is named, and is cleaned by the n
         await on(SECOND, `find /etc ! -type d -path '*production-pilot*'; systemctl -qa list-units '${UNIT}*'`),
     ).toBe("/etc/mesos-workers/production-pilot.password\n");
     await up("--expect-no-changes");
-    expect((await tryVerb("status")).text).not.toContain("has returned");
+    expect((await tryVerb("status")).text).not.toContain("is back");
 });

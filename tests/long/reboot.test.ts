@@ -58,7 +58,7 @@ test("up does not wait for the time-out of a program that ends after each start"
         Object.assign(one.pools["relval"] ?? {}, { healthTimeoutSec: 600 }, { flags: { modules: "file:///missing" } }),
     );
     expect(await failingUp()).toMatch(
-        /mesos-agent.service ends after each start, and was restarted \d times[^]*missing/,
+        /mesos-agent.service exits after each start, and was restarted \d times[^]*missing/,
     );
     await site.start();
     await site.waitUntilWorking();

@@ -265,7 +265,7 @@ describe("HTTPS", testHttps);
 test("taken out of the stack file they end with their framework and their state", async () => {
     declare();
     const told = await up("--refresh");
-    expect(told).toMatch(/\w+: framework \S+ is ended/);
+    expect(told).toMatch(/\w+: framework \S+ was torn down/);
     expect(told).toMatch(/its state in ZooKeeper, \/marathon, is removed/);
     const session = await openSession();
     try {

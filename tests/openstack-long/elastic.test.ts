@@ -230,7 +230,7 @@ test("the pool starts empty, and does not grow from a checkout that differs from
     stack.declare();
     await stack.up();
     await waitForAutoscaler("the plan is refused", ({ troubles }) =>
-        troubles.some((text) => text.includes("checkout declares another site")),
+        troubles.some((text) => text.includes("checkout differs from the site")),
     );
     expect(await serverIds()).toEqual({});
 });

@@ -81,7 +81,9 @@ test("with the project disabled, its machines off and the state gone, one comman
     await enableFirstProject(false);
     await hybrid.forget();
     declareIn("lab-two");
-    expect(await hybrid.rescue("restore", "-i", key(), "--check")).toMatch(/lost: os1, vm1[^]*the site leaves it/);
+    expect(await hybrid.rescue("restore", "-i", key(), "--check")).toMatch(
+        /lost: os1, vm1[^]*no longer used by the site/,
+    );
     tell(await hybrid.rescue("restore", "-i", key()));
     await hybrid.up("--refresh", "--expect-no-changes");
     // The tests find addresses by listing both projects.

@@ -171,7 +171,7 @@ test("a file system that is not ours is left as it is, whatever was declared", a
     await on("work1", `${off} ${device}`);
     const said = await inner.upFails("--refresh");
     expect(said).toMatch(
-        /work1: preflight: the data volume \S+ contains other data and is not formatted: it holds ext4, labelled precious/,
+        /work1: preflight: the data volume \S+ contains other data, so it will not be formatted: it holds ext4, labelled precious/,
     );
     expect(await on("work1", `blkid -o value -s LABEL ${device}`)).toBe("precious\n");
     // What is on it is nobody's any more: said by hand, and only then.

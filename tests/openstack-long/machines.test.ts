@@ -140,7 +140,7 @@ test("all machines are lost, their volumes are not: what is on them counts, not 
     for (const host of QUORUM) await openstack("delete", "lab-one", "server", host);
     await openstack("delete", "lab-two", "server", "vm1");
     const said = await hybrid.rescue("restore");
-    expect(said).toMatch(/zookeeper: left alone, there is data for a quorum on os1, os2, os3/);
+    expect(said).toMatch(/zookeeper: left alone, a quorum of members has data: os1, os2, os3/);
     expect(said).toMatch(/lost agents: marked as gone: vm1/);
     const now = await healthy();
     expect(now.agents["hy1"]).toBe(first.agents["hy1"]);

@@ -62,7 +62,7 @@ describe.each([
 
     test("a push without a request is deployed only when a maintainer accepts its plan", async () => {
         const log = await expectRun({ kind: "push" }, ["deploy"], "fails");
-        expect(log).toContain("comes from no merged request");
+        expect(log).toContain("does not come from a merged request");
         if (isGithub)
             expect(await expectRun(acceptPlanIn(log, "author"), ["deploy"], "fails")).toContain(
                 "only maintain and admin",

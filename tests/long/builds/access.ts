@@ -117,7 +117,7 @@ export function testAccess(): void {
             await session.close();
         }
         await Promise.all(QUORUM.map((host) => on(host, "systemctl stop zookeeper")));
-        expect(await succeeds("restore")).toMatch(/given to the current passwords: \/(?!\w)/);
+        expect(await succeeds("restore")).toMatch(/access granted to the current passwords: \/(?!\w)/);
         expect(await preview("--refresh")).toMatch(UNCHANGED);
     });
 }

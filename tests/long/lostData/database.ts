@@ -131,7 +131,7 @@ export function testDatabase(): void {
         await run("shop", "backup");
         await install(OLD.db);
         expect(await run("shop", `${UP} --refresh`)).toContain("setup step postgres has not run on this host");
-        expect(await run("shop", "why /db", 1)).toMatch(/went with the former agent[^]*restore --data db/);
+        expect(await run("shop", "why /db", 1)).toMatch(/were lost with the former agent[^]*restore --data db/);
         const others = await listSleepers([OLD.web]);
         await run("shop", "restore --data db");
         await run("shop", "restore --data pages");
@@ -174,7 +174,7 @@ export function testDatabase(): void {
                 `systemctl start ${units[name]}; journalctl --sync; journalctl -b -u ${units[name]}`,
             );
             expect([log, await listStore()]).toEqual([
-                expect.stringContaining("no longer writes to its backups"),
+                expect.stringContaining("no longer writes to the site's backups"),
                 store,
             ]);
         }

@@ -99,7 +99,7 @@ export function testReturningHost(): void {
         const rest = await readRows(lost);
         tell(`${lost} has ${rest || "no volume"}`);
         if (rest !== "")
-            expect(await run("shop", "status", 1)).toMatch(new RegExp(`${lost} still has \\S+, which was given up`));
+            expect(await run("shop", "status", 1)).toMatch(new RegExp(`${lost} still has \\S+, which was abandoned`));
 
         const text = await run("shop", "restore --data db --replace db");
         expect(text.match(/\w+(?=: \S+ would lose)/g)).toEqual([sibling]);

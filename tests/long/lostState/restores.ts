@@ -109,7 +109,7 @@ export function testRestores(): void {
         // From what the hosts themselves have kept: it is the newest.
         const told = await succeeds("restore", "-i", key());
         for (const part of ["zookeeper", "registry"]) expect(told).toMatch(new RegExp(`lab-\\d{8}T\\d{6}Z-${part}\\b`));
-        expect(told).toContain("given to the current passwords: /, /mesos, /marathon, /metronome");
+        expect(told).toContain("access granted to the current passwords: /, /mesos, /marathon, /metronome");
         tell(told.slice(told.lastIndexOf("Pulumi's state ")));
         expect(await running()).toEqual(before);
         expect(await lives()).toEqual(were);
@@ -146,7 +146,7 @@ export function testRestores(): void {
         await initStack();
         for (const text of [await failingUp(), await failingUp()])
             expect(text).toContain(
-                "this site runs with secrets that the stack does not know: was Pulumi's state lost?",
+                "this site runs with secrets that are not in the stack's state: was Pulumi's state lost?",
             );
         await forgetStack();
         const told = await succeeds("adopt");

@@ -174,9 +174,7 @@ export function testLeaver(model: Model): void {
             /these stay valid: (.*), the authority's key/.exec((await tryMesos("report")).stdout) ?? [];
         tell(`still valid: ${list}`);
         await up();
-        expect(await readProblems()).toContainEqual(
-            expect.stringMatching(/^nobody can log in through .* does not answer/),
-        );
+        expect(await readProblems()).toContainEqual(expect.stringMatching(/^logins are failing on .* does not answer/));
 
         await model.issuer.start(model.clientSecret);
         const singles = list.split(", ").filter((name) => !name.startsWith("backup-data-"));
@@ -220,6 +218,8 @@ export function testLeaver(model: Model): void {
             await rita.open(PRODUCTION);
             await rita.sees("Latest actions");
         });
-        expect((await readProblems()).filter((problem) => /log in|down|pending|key/.test(problem))).toEqual([]);
+        expect(
+            (await readProblems()).filter((problem) => /logins are failing|log in|down|pending|key/.test(problem)),
+        ).toEqual([]);
     });
 }

@@ -55,7 +55,7 @@ test("check: a sound stack, and what is open to whom", () => {
         status: 0,
         stdout: `${join(root, "lab/Pulumi.lab.yaml")}: no errors
 
-Hosts whose loss alone stops work:
+Hosts that are single points of failure:
   bm6: pools.relval; give it a second host
 
 Secrets that cross the network in plain text:
@@ -71,7 +71,7 @@ open to ZooKeeper's members and monitors:
 open to masters, monitors and administrators:
   agent 5051             passwords; TLS
 open to the site's hosts and clients:
-  tasks 31000-32000      up to each task
+  tasks 31000-32000      depends on the task
 `,
         stderr: "",
     });

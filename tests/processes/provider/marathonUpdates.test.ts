@@ -212,7 +212,7 @@ describe("an app with an unfinished deployment", () => {
                 warn: () => undefined,
             });
         for (const kind of ["zookeeper", "mesosMaster", "marathon"])
-            await expect(admit(kind)).rejects.toThrow(/unfinished updates:\s+\/shop\/web: 0 of 1 new/);
+            await expect(admit(kind)).rejects.toThrow(/updates are unfinished:\s+\/shop\/web: 0 of 1 new/);
         await admit("metronome");
         fake.leaderless = true;
         await admit("marathon");

@@ -196,7 +196,7 @@ describe("during an upgrade, a run that Metronome has launched", () => {
 
     test("does not build a tag again that the store has built", async () => {
         expect(await runForeign(JOB)).toBe(0);
-        expect(output).toContain("another run does this build");
+        expect(output).toContain("another run is handling this build");
     });
 
     test("is built until the store starts the job itself, and not after that", async () => {

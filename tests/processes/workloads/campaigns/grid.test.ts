@@ -141,7 +141,7 @@ campaignTest("a verification makes lost and damaged uploads again, but none whil
     await bed.post("verify");
     expect(await bed.ended()).toMatchObject({
         state: "failed",
-        troubles: [expect.stringMatching(/not verified.* 503/)],
+        troubles: [expect.stringMatching(/verification of remote files is stopped.* 503/)],
     });
     rmSync(down);
     await bed.post("retry");

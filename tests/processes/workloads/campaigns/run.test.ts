@@ -70,7 +70,9 @@ campaignTest(
         const work = production(3, "", { command, merge: { command: "cat {inputs} >{output}" } });
         expect(await bed.run(work)).toMatchObject({
             state: "failed",
-            troubles: [expect.stringMatching(/^job-000001 and job-000003 gave the same bytes.*allowIdenticalResults/)],
+            troubles: [
+                expect.stringMatching(/^job-000001 and job-000003 produced identical results.*allowIdenticalResults/),
+            ],
         });
         expect(bed.listResults()).toEqual(["job-000001.out", "job-000002.out", "job-000003.out"]);
         bed.declare({ ...work, allowIdenticalResults: true });

@@ -163,7 +163,9 @@ test("a deployment stores the program, and asks the hosts again only for another
 
 test("a program that no host has is a problem, unless an earlier backup has it", async () => {
     const context = declareRelease("1");
-    expect((await backUp(context)).problems).toEqual([expect.stringContaining("is on no host that answers")]);
+    expect((await backUp(context)).problems).toEqual([
+        expect.stringContaining("is not installed on any reachable host"),
+    ]);
     await install(context, "bm1");
     const { programs } = await backUp(context);
     rmSync(pathTo("bm1"), { recursive: true });

@@ -109,7 +109,7 @@ withStore("a host saves, and restores another's data with its own key", async ()
     expect(snapshots.map(({ host, owner }) => `${host} ${owner}`)).toEqual(["bm4 bm5", "bm5 bm5"]);
 
     // The former host learns that it was given up, and nothing else.
-    await expect(run("bm4", "save")).rejects.toThrow("bm4 no longer writes to its backups");
+    await expect(run("bm4", "save")).rejects.toThrow("bm4 no longer writes to the site's backups");
     expect(await listAllowed("bm4", [`rm @${ENTRY}/bm4/config`, `get @${ENTRY}/bm5/config @copy`])).toEqual([]);
 });
 

@@ -229,7 +229,7 @@ withRestic("the volumes of a host that returns are named, and never become the l
     await life.playAll("write, lose bm5, restore, write, save bm6, return");
     const beforeItsTimer = await life.readTrouble();
     await life.playAll("save bm5, rehearse");
-    expect(beforeItsTimer).toMatch(/^bm5 still has \S+db#data#1, which was given up/);
+    expect(beforeItsTimer).toMatch(/^bm5 still has \S+db#data#1, which was abandoned/);
     expect(await life.readTrouble()).toBe(beforeItsTimer);
 
     // The restore of a whole site records whatever volumes it finds.

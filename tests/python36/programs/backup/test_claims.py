@@ -30,7 +30,7 @@ def claim(site: DataSite, deployments: Deployments) -> None:
 def test_a_later_namesake_or_a_latest_site_without_the_host_shuts_it_out(
     site: DataSite, deployments: Deployments
 ) -> None:
-    with pytest.raises(StoreError, match=r"bm4 no longer writes to its backups.*touch /\S+/db.json"):
+    with pytest.raises(StoreError, match=r"bm4 no longer writes to the site's backups.*touch /\S+/db.json"):
         claim(site, deployments)
     assert len(os.listdir(site.entry / ".hosts")) == len(deployments)
 

@@ -155,10 +155,10 @@ def test_a_copy_of_the_registry_is_what_the_leader_had_before_or_after(servers: 
 
 def test_another_registry_or_a_follower_makes_no_copy_unless_it_is_the_survivor(servers: Servers) -> None:
     servers.live = [registry_with("a2")]
-    with pytest.raises(ValueError, match="another registry than the leader"):
+    with pytest.raises(ValueError, match="the registry in the copy differs from the leader's"):
         pack_facts(REGISTRY)
     servers.is_elected = False
-    with pytest.raises(Refused, match="does not lead"):
+    with pytest.raises(Refused, match="is not the leader"):
         pack_facts(REGISTRY)
     assert pack_facts({**REGISTRY, "survivor": True})["agents"]
     with pytest.raises(Refused, match="has no data"):

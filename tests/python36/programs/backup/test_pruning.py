@@ -167,12 +167,12 @@ class TestInAFullStore:
         else:
             site.add_claim("bm4", int(1000 * site.clock.now))
         for _ in range(2):
-            with raises_failure("saved apart"):
+            with raises_failure("saved separately"):
                 host.run("save")
         site.deploy_one(keep=1)
         commands.fail("restic backup", FULL, times=1)
         host.write("55555")
-        with raises_failure("saved apart"):
+        with raises_failure("saved separately"):
             host.run("save")
         assert list_sizes(host) == [1, 2, 3, 5]
 

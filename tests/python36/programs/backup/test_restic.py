@@ -79,7 +79,7 @@ def test_files_come_back_as_they_were_without_the_excluded_ones(
     ]
     assert (read_tree(host.data)["link"], read_stamps(site.entry)) == ("-> rows", store)
     write_tree(host.home, {"password": "another"})
-    with raises_failure("it has another password"):
+    with raises_failure("the repository has a different password"):
         host.run("save")
 
 
@@ -219,7 +219,7 @@ if OLD_RESTIC is not None:
             shell(f"restic init --no-cache -r {host.repository} -p {host.home}/password")
             snapshot = host.save("one")
             self.use_it()
-            with raises_failure("a newer restic has created it"):
+            with raises_failure("the repository was created by a newer restic"):
                 host.run("probe", host.request(snapshot))
 
 

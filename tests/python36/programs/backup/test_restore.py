@@ -196,7 +196,7 @@ class TestTheProbe:
 
     def test_a_repository_that_cannot_be_read_is_refused(self) -> None:
         write_tree(self.host.home, {"password": "another"})
-        with raises_failure("it has another password"):
+        with raises_failure("the repository has a different password"):
             self.probe()
 
     def test_a_snapshot_must_fit_beside_the_data(self, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -18,7 +18,7 @@ def list_series(host: Host) -> List[Tuple[object, bool, str]]:
 
 def save_apart(host: Host, text: str) -> None:
     host.write(text)
-    with raises_failure(f"saved apart; .*--replace db@{host.name}, .*=small:empty:db@{host.name};"):
+    with raises_failure(f"saved separately; .*--replace db@{host.name}, .*=small:empty:db@{host.name};"):
         host.run("save")
 
 
@@ -147,7 +147,7 @@ class TestOnANewHost:
 
     def test_an_unreadable_repository_stops_the_backup_until_the_files_are_accepted(self) -> None:
         (self.old.repository / "config").write_text("another")
-        with raises_failure("bm4: restic snapshots: it has another password"):
+        with raises_failure("bm4: restic snapshots: the repository has a different password"):
             self.new.run("save")
         assert not self.new.repository.exists()
         self.new.run("start-over")
@@ -160,7 +160,7 @@ class TestOnANewHost:
     def test_the_old_host_writes_nothing_more(self, site: DataSite) -> None:
         self.new.take(self.snapshot)
         before = read_stamps(site.root / "store")
-        with raises_failure("bm4 no longer writes to its backups"):
+        with raises_failure("bm4 no longer writes to the site's backups"):
             self.old.run("save")
         assert read_stamps(site.root / "store") == before
 
@@ -216,7 +216,7 @@ class TestVolumes:
 
     def test_unknown_files_under_a_known_id_are_saved_apart(self) -> None:
         self.old.lose_records()
-        with raises_failure("saved apart"):
+        with raises_failure("saved separately"):
             self.old.run("save")
         assert [one["isApart"] for one in self.old.list_snapshots()] == [False, False, True, True]
         assert self.old.record["volumes"] == {}
@@ -232,7 +232,7 @@ class TestVolumes:
     def test_they_do_not_start_over_while_their_repository_cannot_be_read(self) -> None:
         self.old.lose_records()
         (self.old.repository / "config").write_text("another")
-        with raises_failure("^[^;]*it has another password; [^;]*; earlier snapshots are kept$"):
+        with raises_failure("^[^;]*the repository has a different password; [^;]*; earlier snapshots are kept$"):
             self.old.run("start-over")
         assert self.old.record["marks"] == {}
 

@@ -51,7 +51,7 @@ chainTest("a store that is lost or set back learns from ZooKeeper, and waits for
         await chain.calm();
         expect(await describe("store")).toMatchObject({
             state: "failing",
-            text: expect.stringContaining("not yet heard from the delivery grid") as string,
+            text: expect.stringContaining("the delivery grid has not reported yet") as string,
         });
         expect(await readMetrics()).toContain("builds_chain_held 1");
         expect((await chain.decide("accept", "v5.0")).status).toBe(409);
@@ -217,7 +217,7 @@ chainTest("what answers at the port of a validation or of the store is not belie
         const page = await (await fetch(`${chain.urlOf(part === "store" ? "web" : "store")}status.json`)).text();
         await new Promise((done) => other.close(done).closeAllConnections());
         await chain.start(part);
-        expect([await listLatest(chain), page]).toEqual([["v1"], expect.stringContaining("lacks its signature")]);
+        expect([await listLatest(chain), page]).toEqual([["v1"], expect.stringContaining("has no valid signature")]);
     }
 });
 
@@ -239,7 +239,9 @@ chainTest("withdrawing an accepted run puts the passes in doubt that rest on it"
     await chain.release("v4.0", 500);
     await chain.decide("accept", "v4.0");
     for (const tag of ["v4.3", "v4.4"]) await chain.release(tag, 500);
-    expect((await chain.decide("withdraw", "v4.0")).text).toContain("only because they agree with it: v4.4, v4.3.");
+    expect((await chain.decide("withdraw", "v4.0")).text).toContain(
+        "only because they agree with the withdrawn run: v4.4, v4.3.",
+    );
     await chain.release("v4.5", 500);
     expect(find("v4.5")).toMatchObject({ standing: "rejected", verdicts: { physics: { reference: find("v3")?.run } } });
     expect((await describe("build")).problem).toContain(
