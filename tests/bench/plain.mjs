@@ -35,6 +35,10 @@ put() { # put PATH MODE OWNER GROUP, content on stdin; true when it was changed
   chmod "$2" "$t"; chown "$3:$4" "$t"; mv "$t" "$1"; echo "changed: $1"; }
 `;
 
+/** Masters begin a new registry only with this mark. */
+const markRegistry = (workDir) =>
+    `test -d ${workDir}/replicated_log || install -D /dev/null ${workDir}/replicated_log/may-initialize`;
+
 function serviceScript(spec, secrets) {
     const [unit] = Object.keys(spec.units);
     const lines = ["restart= reload="];
@@ -53,6 +57,7 @@ function serviceScript(spec, secrets) {
             : `< <(printf %s ${quote(text)}) ${restart}`;
         lines.push(`put ${path} ${file.mode} ${file.owner} ${file.group} ${body}`);
     }
+    if (spec.service.kind === "mesosMaster") lines.push(markRegistry(spec.service.workDir));
     lines.push(`if [ "$restart$reload" ]; then systemctl daemon-reload; fi
 systemctl is-enabled -q ${unit} || systemctl -q enable ${unit}
 if ! systemctl is-active -q ${unit}; then systemctl start ${unit}; echo "changed: ${unit} started"
@@ -137,6 +142,7 @@ const PLAY = (group, facts) => `- hosts: ${group}
       loop: "{{ s.files }}"
       loop_control: {label: "{{ item.path }}"}
       notify: restart
+    - {name: registry, ansible.builtin.shell: {cmd: "{{ s.mark }}", creates: "{{ s.registry }}"}, when: s.mark is defined}
     - {name: service, ansible.builtin.systemd: {name: "{{ s.unit }}", enabled: true, state: started, daemon_reload: true}, register: service}
   handlers:
     - name: restart
@@ -196,6 +202,10 @@ export function ansibleSite(dir, plan, secrets, settings) {
                     unit: Object.keys(spec.units)[0],
                     restart: RESTART[group],
                     directories: listDirectories(spec),
+                    ...(group === "masters" && {
+                        mark: markRegistry(spec.service.workDir),
+                        registry: `${spec.service.workDir}/replicated_log`,
+                    }),
                 },
             };
         }
