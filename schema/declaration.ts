@@ -22,7 +22,7 @@ export type SiteDeclaration = {
         bastion?: string | undefined;
         /** Public keys of everybody who deploys, including pipelines and the autoscaler, by name. `up` keeps them on all hosts (docs/teamwork.md). Default: keys are not managed. */
         authorizedKeys?: Record<string, string> | undefined;
-        /** Public keys that `up` removes from all hosts, even where the site has not added them, by name. It needs `authorizedKeys`. Default: none. */
+        /** Public keys, by name, that `up` removes from all hosts, even if the site did not add them. Needs `authorizedKeys`. Default: none. */
         revokedKeys?: Record<string, string> | undefined;
     } | undefined;
     /** How Mesos is installed. */
@@ -39,9 +39,9 @@ export type SiteDeclaration = {
         version?: string | undefined;
         /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
         launcherDir?: string | undefined;
-        /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+        /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
         binDir?: string | undefined;
-        /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+        /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
         flavour?: "apache" | "clusterd" | undefined;
     } | {
         /** A package from a dnf repository. */
@@ -56,9 +56,9 @@ export type SiteDeclaration = {
         version?: string | undefined;
         /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
         launcherDir?: string | undefined;
-        /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+        /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
         binDir?: string | undefined;
-        /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+        /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
         flavour?: "apache" | "clusterd" | undefined;
     } | {
         /** A single .deb or .rpm file. */
@@ -69,9 +69,9 @@ export type SiteDeclaration = {
         sha256: string;
         /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
         launcherDir?: string | undefined;
-        /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+        /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
         binDir?: string | undefined;
-        /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+        /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
         flavour?: "apache" | "clusterd" | undefined;
     } | {
         /** An archive of a built tree, unpacked under a prefix. */
@@ -84,18 +84,18 @@ export type SiteDeclaration = {
         prefix?: string | undefined;
         /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
         launcherDir?: string | undefined;
-        /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+        /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
         binDir?: string | undefined;
-        /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+        /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
         flavour?: "apache" | "clusterd" | undefined;
     } | {
         /** Mesos is already on the hosts. Nothing is installed. */
         kind: "installed";
         /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
         launcherDir?: string | undefined;
-        /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+        /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
         binDir?: string | undefined;
-        /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+        /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
         flavour?: "apache" | "clusterd" | undefined;
     };
     /** Archive of Node.js for the site's own programs. It is installed below `/opt/pulumi-mesos`, and only on hosts whose system has no Node.js 18 or newer. Default: an official release of Node.js 22, which these hosts download. */
@@ -128,17 +128,17 @@ export type SiteDeclaration = {
         /** Give each executor a token for its agent. Task groups need it if `http` is on. @default true */
         executors?: boolean | undefined;
     } | undefined;
-    /** Users of tasks for which this file names none. `separate`: each framework, the builds and their store get a user of their own, and other work may not use the last two. `shared`: all run as `nobody`, and can read each other's files. @default "separate" */
+    /** System users for tasks that have no user set in this file. `separate`: each framework, the builds and the build store get a user of their own, and other work may not run as the user of the builds or of the store. `shared`: all run as `nobody`, and can read each other's files. @default "separate" */
     taskUsers?: "separate" | "shared" | undefined;
     /** Certificates that the site's own authority signs, for every `tls` field that uses it. */
     certificates?: {
-        /** Lifetime of a server's certificate, in days. `pulumi-mesos up` renews it when less than a third is left; without that, the site stops when it expires. Default: as long as the authority, and 825 for the certificate that load balancers present to browsers. Allowed: 1..825. */
+        /** Lifetime of a server's certificate, in days. `pulumi-mesos up` renews the certificate when less than a third of its lifetime is left. If a certificate expires without being renewed, the site stops working. Default: the authority's lifetime, or 825 for the certificate that load balancers present to browsers. Allowed: 1..825. */
         days?: number | undefined;
         /** The site's own certificate authority. A site without any TLS has none. */
         authority?: {
             /** Lifetime of the authority's certificate, in days. When less than a third is left, a new authority takes over. Allowed: 3..7300. @default 3650 */
             days?: number | undefined;
-            /** Minimum time between the steps in which a new authority takes over, in hours. Each step needs one `up`: the new authority is trusted as well, then it signs the certificates, then the old one is no longer trusted. Allowed: 0 or more. @default 24 */
+            /** Minimum time between the steps in which a new authority takes over, in hours. Each step needs one `up`: first both authorities are trusted, then the new one signs the certificates, and finally the old one is no longer trusted. Allowed: 0 or more. @default 24 */
             overlapHours?: number | undefined;
             /** Change this number to replace the authority now, e.g. because its key may have been disclosed. Allowed: 1 or more. @default 1 */
             generation?: number | undefined;
@@ -148,14 +148,14 @@ export type SiteDeclaration = {
     } | undefined;
     /** Rotation of the generated secrets (docs/runbooks/secrets.md). */
     secrets?: {
-        /** Change this number to replace all generated secrets in the next `up`, except those that running tasks use (`executor-key`, `workqueue-password`). Replace these with `generations`. Default: the secrets stay. Allowed: 1 or more. */
+        /** Change this number to replace all generated secrets in the next `up`, except those that running tasks use (`executor-key`, `workqueue-password`). Use `generations` to replace those two. Default: no secret is replaced. Allowed: 1 or more. */
         generation?: number | undefined;
-        /** The same for individual secrets, e.g. `{marathon-http: 2}`. Previews and `pulumi-mesos stack` show their names. */
+        /** Like `generation`, but for individual secrets, e.g. `{marathon-http: 2}`. Previews and `pulumi-mesos stack` show their names. */
         generations?: Record<string, number> | undefined;
     } | undefined;
     /** Who can reach the site's ports (docs/security.md), on virtual machines and on bare metal. */
     firewall?: {
-        /** Networks of administrators and pipelines, which may use every API and run Metronome's jobs. Virtual machines accept SSH only from these. On bare metal, `up` and the verbs also work from elsewhere, through SSH. */
+        /** Networks of administrators and pipelines, which may use every API and run Metronome's jobs. Virtual machines accept SSH only from these networks. On bare metal, `up` and the other commands also work from other networks, through SSH. */
         admins?: Array<string> | undefined;
         /** Networks that may use ZooKeeper, the masters, Marathon, the ports of tasks and all pages, e.g. for teams' stacks and for frameworks outside the site. For browsers, use `webClients`. */
         clients?: Array<string> | undefined;
@@ -163,19 +163,19 @@ export type SiteDeclaration = {
         webClients?: Array<string> | undefined;
         /** Open the load balancers' HTTP and HTTPS ports to everybody. Default: `true`, unless `webClients` names a network. */
         publicApps?: boolean | undefined;
-        /** Networks of the site's hosts, including their other interfaces and the agents of other stacks. Every address in them may use the ports that are open to all hosts, so a new host there changes no rule. In security groups, adjacent ports then share a rule. Default: each host is admitted by its `address`. */
+        /** Networks of the site's hosts, including their other interfaces and the agents of other stacks. Every address in them may use the ports that are open to all hosts, so adding a host in these networks changes no firewall rule. In security groups, adjacent ports then share a rule. Default: each host is admitted by its `address`. */
         hostNetworks?: Array<string> | undefined;
-        /** Further ports, by names of your choice. Only their `from` is admitted. Default: none. */
+        /** Further ports, by names of your choice. Each entry admits only the sources in its `from`. Default: none. */
         ports?: Record<string, {
             /** TCP ports, or ranges such as `20000-22000`. Default: none. */
             tcp?: Array<number | string> | undefined;
             /** UDP ports, or ranges such as `20000-22000`. Default: none. */
             udp?: Array<number | string> | undefined;
-            /** Hosts on which they are opened, by name or range. Default: none. */
+            /** Hosts on which the ports are opened, by name or range. Default: none. */
             hosts?: Array<string> | undefined;
-            /** Pools on whose hosts they are opened. Default: none. */
+            /** Pools on whose hosts the ports are opened. Default: none. */
             pools?: Array<string> | undefined;
-            /** Who may connect: `hosts` for the site's own, `admins`, `clients`, `webClients`, or networks such as `10.1.2.0/24`. */
+            /** Who may connect: `hosts` (the site's own hosts), `admins`, `clients`, `webClients`, or networks such as `10.1.2.0/24`. */
             from: Array<string>;
         }> | undefined;
         /** With `open`, everybody who can reach a bare-metal host can connect to its ports, except to Metronome's: see `metronome.access`. @default "filtered" */
@@ -206,7 +206,7 @@ export type SiteDeclaration = {
             subnet?: string | undefined;
             /** Range of addresses. Required for a network that is created. For an existing one, it is used to check addresses and to plan security groups. Default: none. */
             cidr?: string | undefined;
-            /** Address of the gateway. Default: the first address of `cidr`; none for a new network without a router that only `extraNetworks` name. */
+            /** Address of the gateway. Default: the first address of `cidr`; none for a new network that has no router and is used only in `extraNetworks`. */
             gateway?: string | undefined;
             /** DNS servers for the hosts. */
             dns?: Array<string> | undefined;
@@ -235,7 +235,7 @@ export type SiteDeclaration = {
             id?: string | undefined;
             /** Name of the image, which must exist exactly once. Its id is recorded. */
             name?: string | undefined;
-            /** Increase this number to switch to the image that `id` or `name` now refers to. Its hosts are then replaced in turn. No other change of an image replaces a host. Allowed: 1 or more. @default 1 */
+            /** Increase this number to switch to the image that `id` or `name` now refers to. The hosts that use the image are then replaced in turn. No other change of an image replaces a host. Allowed: 1 or more. @default 1 */
             generation?: number | undefined;
         }>;
         /** Key pairs, by name. Default: none; machines get the keys of `ssh.authorizedKeys`. */
@@ -245,9 +245,9 @@ export type SiteDeclaration = {
             /** File with the public keys, on the machine that runs Pulumi: an absolute path, or one that starts at `~/` or the project's folder. Default: none; every user who deploys needs a key pair of this name in Nova. */
             publicKeyFile?: string | undefined;
         }> | undefined;
-        /** How Nova places the hosts of a pool, by the pool's name, and those of masters and ZooKeeper, by the name `quorum`. Default: `soft-anti-affinity` for `quorum`, `none` for pools. */
+        /** Policies with which Nova places hosts. Each key is the name of a pool, or `quorum` for the hosts of masters and ZooKeeper. Default: `soft-anti-affinity` for `quorum`, `none` for pools. */
         serverGroups?: Record<string, "none" | "soft-anti-affinity" | "anti-affinity" | "soft-affinity" | "affinity"> | undefined;
-        /** The security groups of the virtual machines. `firewall` says whom they admit. */
+        /** The security groups of the virtual machines. `firewall` sets the sources that they admit. */
         security?: {
             /** Create a security group for each kind of service, with rules that follow from this file and its `firewall`. With `false`, ports have only the groups listed in `groups`. @default true */
             manage?: boolean | undefined;
@@ -257,13 +257,13 @@ export type SiteDeclaration = {
             groups?: Array<string> | undefined;
         } | undefined;
     } | undefined;
-    /** All hosts, by name or range (`alibuild[01-20]`, `bm[1-3,5]`). The numbers of a range have as many digits as its first one. Default: none, for a stack of apps, jobs and quotas only. */
+    /** All hosts, by name or range (`alibuild[01-20]`, `bm[1-3,5]`). The numbers in a range are padded with zeros to the width of its first number. Default: none, for a stack of apps, jobs and quotas only. */
     hosts?: Record<string, {
         /** A machine that already exists. Its services are set up and removed; it is never wiped. */
         kind: "bareMetal";
         /** IPv4 address or DNS name at which the other hosts and this machine reach the host. ZooKeeper and Mesos announce it to each other, so 127.* and 0.0.0.0 are refused. A range of hosts needs a range of addresses: `10.1.2.[101-120]`. */
         address: string;
-        /** Failure zone; on OpenStack, the failure domain. With a list, the number in a host's name selects its zone, so the host stays there when others are added or removed. Do not change the list of existing hosts. To use other zones for new hosts, add a second list that starts at the first new host's number: `{1: [a, b], 13: [a, b, c]}`. @default "default" */
+        /** Failure zone; on OpenStack, the failure domain. With a list, the number in a host's name selects its zone, so the host keeps its zone when other hosts are added or removed. Do not change a list that existing hosts use. To use other zones for new hosts, add a second list that starts at the first new host's number: `{1: [a, b], 13: [a, b, c]}`. @default "default" */
         zone?: string | Array<string> | Record<string, Array<string>> | undefined;
         /** Region of the host's fault domain, if it is not `domain.region`. */
         region?: string | undefined;
@@ -285,7 +285,7 @@ export type SiteDeclaration = {
             proxyJump?: string | undefined;
             /** Bastion that is a host of this site. Use `none` for a host that can be reached directly. Default: none. */
             bastion?: string | undefined;
-            /** Address or name that SSH connects to; a range of hosts needs a range. The ports of services are still reached at the host's `address`, directly or through a bastion. Default: the host's `address`. */
+            /** Address or name that SSH connects to; a range of hosts needs a range of addresses or names. The ports of services are still reached at the host's `address`, directly or through a bastion. Default: the host's `address`. */
             address?: string | undefined;
         } | undefined;
         /** Name under which the host's master or agent registers with Mesos, or the word `address` for its address. A range of hosts needs a range of names: `worker[01-20].example.org`. An agent whose name changes is drained and gets a new id. Default: the host's name in this file. */
@@ -304,9 +304,9 @@ export type SiteDeclaration = {
             version?: string | undefined;
             /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
             launcherDir?: string | undefined;
-            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
             binDir?: string | undefined;
-            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
             flavour?: "apache" | "clusterd" | undefined;
         } | {
             /** A package from a dnf repository. */
@@ -321,9 +321,9 @@ export type SiteDeclaration = {
             version?: string | undefined;
             /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
             launcherDir?: string | undefined;
-            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
             binDir?: string | undefined;
-            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
             flavour?: "apache" | "clusterd" | undefined;
         } | {
             /** A single .deb or .rpm file. */
@@ -334,9 +334,9 @@ export type SiteDeclaration = {
             sha256: string;
             /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
             launcherDir?: string | undefined;
-            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
             binDir?: string | undefined;
-            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
             flavour?: "apache" | "clusterd" | undefined;
         } | {
             /** An archive of a built tree, unpacked under a prefix. */
@@ -349,25 +349,25 @@ export type SiteDeclaration = {
             prefix?: string | undefined;
             /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
             launcherDir?: string | undefined;
-            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
             binDir?: string | undefined;
-            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
             flavour?: "apache" | "clusterd" | undefined;
         } | {
             /** Mesos is already on the hosts. Nothing is installed. */
             kind: "installed";
             /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
             launcherDir?: string | undefined;
-            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
             binDir?: string | undefined;
-            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
             flavour?: "apache" | "clusterd" | undefined;
         } | undefined;
         /** Scripts that run on the host, in this order, before services are set up there. Each runs once, and again when its text, its environment or its `version` changes. */
         setup?: Array<{
-            /** Name of the step, e.g. `cvmfs`. A host has each name only once. */
+            /** Name of the step, e.g. `cvmfs`. It must be unique among the steps of a host. */
             name: string;
-            /** Script that root runs on the host. It must be possible to run it again. The first line can name an interpreter, e.g. `#!/usr/bin/env python3`; otherwise, `sh -e` runs it, which stops at the first command that fails. */
+            /** Script that root runs on the host. It must be safe to run more than once. The first line can name an interpreter, e.g. `#!/usr/bin/env python3`; otherwise, `sh -e` runs it, which stops at the first command that fails. */
             script?: string | undefined;
             /** File with the script, relative to the project's folder; instead of `script`. */
             scriptFile?: string | undefined;
@@ -375,9 +375,9 @@ export type SiteDeclaration = {
             environment?: Record<string, string | number | boolean> | undefined;
             /** Change this number to run the step again although its script stays the same. Allowed: 1 or more. @default 1 */
             version?: number | undefined;
-            /** Script that runs when the step is removed, or its host. Default: what the step has done stays. */
+            /** Script that runs when the step or its host is removed. Default: none; the step's changes stay on the host. */
             undo?: string | undefined;
-            /** File with this script; instead of `undo`. */
+            /** File with the undo script; instead of `undo`. */
             undoFile?: string | undefined;
             /** Time limit for each script, in seconds. Allowed: 1 or more. @default 1800 */
             timeoutSec?: number | undefined;
@@ -387,7 +387,7 @@ export type SiteDeclaration = {
         kind: "openstack";
         /** IPv4 address in its network; a range of hosts needs a range of addresses. Most clouds let only the network's owner choose one. Default: OpenStack assigns one, which the host keeps when its machine is replaced. */
         address?: string | undefined;
-        /** Failure zone; on OpenStack, the failure domain. With a list, the number in a host's name selects its zone, so the host stays there when others are added or removed. Do not change the list of existing hosts. To use other zones for new hosts, add a second list that starts at the first new host's number: `{1: [a, b], 13: [a, b, c]}`. @default "default" */
+        /** Failure zone; on OpenStack, the failure domain. With a list, the number in a host's name selects its zone, so the host keeps its zone when other hosts are added or removed. Do not change a list that existing hosts use. To use other zones for new hosts, add a second list that starts at the first new host's number: `{1: [a, b], 13: [a, b, c]}`. @default "default" */
         zone?: string | Array<string> | Record<string, Array<string>> | undefined;
         /** Region of the host's fault domain, if it is not `domain.region`. */
         region?: string | undefined;
@@ -426,9 +426,9 @@ export type SiteDeclaration = {
             version?: string | undefined;
             /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
             launcherDir?: string | undefined;
-            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
             binDir?: string | undefined;
-            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
             flavour?: "apache" | "clusterd" | undefined;
         } | {
             /** A package from a dnf repository. */
@@ -443,9 +443,9 @@ export type SiteDeclaration = {
             version?: string | undefined;
             /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
             launcherDir?: string | undefined;
-            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
             binDir?: string | undefined;
-            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
             flavour?: "apache" | "clusterd" | undefined;
         } | {
             /** A single .deb or .rpm file. */
@@ -456,9 +456,9 @@ export type SiteDeclaration = {
             sha256: string;
             /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
             launcherDir?: string | undefined;
-            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
             binDir?: string | undefined;
-            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
             flavour?: "apache" | "clusterd" | undefined;
         } | {
             /** An archive of a built tree, unpacked under a prefix. */
@@ -471,25 +471,25 @@ export type SiteDeclaration = {
             prefix?: string | undefined;
             /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
             launcherDir?: string | undefined;
-            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
             binDir?: string | undefined;
-            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
             flavour?: "apache" | "clusterd" | undefined;
         } | {
             /** Mesos is already on the hosts. Nothing is installed. */
             kind: "installed";
             /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
             launcherDir?: string | undefined;
-            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
             binDir?: string | undefined;
-            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
             flavour?: "apache" | "clusterd" | undefined;
         } | undefined;
         /** Scripts that run on the host, in this order, before services are set up there. Each runs once, and again when its text, its environment or its `version` changes. */
         setup?: Array<{
-            /** Name of the step, e.g. `cvmfs`. A host has each name only once. */
+            /** Name of the step, e.g. `cvmfs`. It must be unique among the steps of a host. */
             name: string;
-            /** Script that root runs on the host. It must be possible to run it again. The first line can name an interpreter, e.g. `#!/usr/bin/env python3`; otherwise, `sh -e` runs it, which stops at the first command that fails. */
+            /** Script that root runs on the host. It must be safe to run more than once. The first line can name an interpreter, e.g. `#!/usr/bin/env python3`; otherwise, `sh -e` runs it, which stops at the first command that fails. */
             script?: string | undefined;
             /** File with the script, relative to the project's folder; instead of `script`. */
             scriptFile?: string | undefined;
@@ -497,9 +497,9 @@ export type SiteDeclaration = {
             environment?: Record<string, string | number | boolean> | undefined;
             /** Change this number to run the step again although its script stays the same. Allowed: 1 or more. @default 1 */
             version?: number | undefined;
-            /** Script that runs when the step is removed, or its host. Default: what the step has done stays. */
+            /** Script that runs when the step or its host is removed. Default: none; the step's changes stay on the host. */
             undo?: string | undefined;
-            /** File with this script; instead of `undo`. */
+            /** File with the undo script; instead of `undo`. */
             undoFile?: string | undefined;
             /** Time limit for each script, in seconds. Allowed: 1 or more. @default 1800 */
             timeoutSec?: number | undefined;
@@ -555,14 +555,14 @@ export type SiteDeclaration = {
         kind: "hosts";
         /** The file, relative to the project's folder. */
         path: string;
-        /** A name for all its hosts: `"@NAME"` in a list of hosts. Default: none. */
+        /** Group name for all hosts of this entry. A list of hosts can refer to the group as `"@NAME"`. Default: none. */
         group?: string | undefined;
     } | {
-        /** An Ansible inventory of machines that already exist. Its groups are `"@NAME"` in a list of hosts. */
+        /** An Ansible inventory of machines that already exist. A list of hosts can refer to its groups as `"@NAME"`. */
         kind: "ansible";
         /** The file or folder, as for `ansible -i`, relative to the project's folder. */
         path: string;
-        /** The folder in which you run Ansible, relative to the project's. Its `group_vars` and `host_vars` are read too, and the user, port and key in its `ansible.cfg`. Default: none. */
+        /** The folder in which you run Ansible, relative to the project's folder. Its `group_vars` and `host_vars` are read too, as are the user, port and key in its `ansible.cfg`. Default: none. */
         playbookDir?: string | undefined;
         /** Only the hosts of these groups belong to the site. Default: all. */
         groups?: Array<string> | undefined;
@@ -595,11 +595,11 @@ export type SiteDeclaration = {
             /** Mesos authenticates as `masters.zkUser`, with the password in the stack's secret `pulumi-mesos:zookeeper-digest`. @default true */
             authenticated?: boolean | undefined;
         } | undefined;
-        /** Who may create top-level nodes. `exclusive`: only the site's own services. `shared`: every client. `auto`: `shared` as long as other clients use the ensemble, then `exclusive`. In these modes, only the site can change the root's permissions. `unmanaged` leaves them alone, as with `existing`. @default "auto" */
+        /** Who may create top-level nodes. `exclusive`: only the site's own services. `shared`: every client. `auto`: `shared` as long as other clients use the ensemble, then `exclusive`. In these modes, only the site can change the root's permissions. `unmanaged` leaves the permissions alone, as with `existing`. @default "auto" */
         root?: "auto" | "exclusive" | "shared" | "unmanaged" | undefined;
         /** Server ids of former members. They must not be used again. */
         retiredIds?: Array<number> | undefined;
-        /** Accept an even number of members while you add or remove some. It tolerates no more failures than one member less. @default false */
+        /** Accept an even number of members while you add or remove some. Such an ensemble tolerates no more failures than an ensemble with one member fewer. @default false */
         allowEven?: boolean | undefined;
         /** TCP port for clients. Allowed: 1..65535. @default 2181 */
         clientPort?: number | undefined;
@@ -643,7 +643,7 @@ export type SiteDeclaration = {
             /** SHA-256 checksum of the file. A file with another checksum is not installed. `pulumi-mesos pin` adds it. */
             sha256: string;
         } | undefined;
-        /** Packages with ZooKeeper's jar and a Java runtime. Debian's package `zookeeper` is not needed, and depends on a desktop. Default: `libzookeeper-java` and `openjdk-17-jre-headless`; with `tarball`, only the latter. */
+        /** Packages with ZooKeeper's jar and a Java runtime. Debian's package `zookeeper` is not needed, and depends on a desktop. Default: `libzookeeper-java` and `openjdk-17-jre-headless`; with `tarball`, only the Java runtime. */
         packages?: Array<string> | undefined;
         /** Exact version of the first package. Default: the installed version, or the newest if none is installed. */
         version?: string | undefined;
@@ -651,9 +651,9 @@ export type SiteDeclaration = {
         classPath?: string | undefined;
         /** Scripts that run on every member, after the host's own steps, in this order, before services are set up there. Each runs once, and again when its text, its environment or its `version` changes. */
         setup?: Array<{
-            /** Name of the step, e.g. `cvmfs`. A host has each name only once. */
+            /** Name of the step, e.g. `cvmfs`. It must be unique among the steps of a host. */
             name: string;
-            /** Script that root runs on the host. It must be possible to run it again. The first line can name an interpreter, e.g. `#!/usr/bin/env python3`; otherwise, `sh -e` runs it, which stops at the first command that fails. */
+            /** Script that root runs on the host. It must be safe to run more than once. The first line can name an interpreter, e.g. `#!/usr/bin/env python3`; otherwise, `sh -e` runs it, which stops at the first command that fails. */
             script?: string | undefined;
             /** File with the script, relative to the project's folder; instead of `script`. */
             scriptFile?: string | undefined;
@@ -661,9 +661,9 @@ export type SiteDeclaration = {
             environment?: Record<string, string | number | boolean> | undefined;
             /** Change this number to run the step again although its script stays the same. Allowed: 1 or more. @default 1 */
             version?: number | undefined;
-            /** Script that runs when the step is removed, or its host. Default: what the step has done stays. */
+            /** Script that runs when the step or its host is removed. Default: none; the step's changes stay on the host. */
             undo?: string | undefined;
-            /** File with this script; instead of `undo`. */
+            /** File with the undo script; instead of `undo`. */
             undoFile?: string | undefined;
             /** Time limit for each script, in seconds. Allowed: 1 or more. @default 1800 */
             timeoutSec?: number | undefined;
@@ -673,15 +673,15 @@ export type SiteDeclaration = {
     };
     /** The Mesos masters. */
     masters: {
-        /** Hosts that run a master, an odd number. Names, or ranges such as `alibuild[01-20]`. */
+        /** Hosts that run a master. There must be an odd number of them. Names, or ranges such as `alibuild[01-20]`. */
         members?: Array<string> | undefined;
         /** Masters that this stack does not run; instead of `members`. If the stack has hosts, set the credentials that they accept as the stack's secrets `pulumi-mesos:principal-agent` and `pulumi-mesos:principal-operator`. */
         existing?: {
             /** Address of each master, by name. */
             addresses: Record<string, string>;
-            /** For a stack without hosts: log in as this one of the site's `readers`, with the stack's secret `principal-NAME`. Default: as `operator`, if the stack has that secret. */
+            /** For a stack without hosts: the principal to log in as, which must be one of the site's `readers`. Its password is the stack's secret `principal-NAME`. Default: `operator`, if the stack has the secret `principal-operator`. */
             reader?: string | undefined;
-            /** For a stack without hosts: use TLS, and trust these certificates of authorities, in PEM format. Default: plain text. */
+            /** For a stack without hosts: use TLS, and trust these CA certificates, in PEM format. Default: plain text. */
             ca?: string | undefined;
         } | undefined;
         /** Number of registry replicas that must agree. Set it only while you add or remove masters (docs/operational-guide.md of Mesos). Default: more than half of the *masters*, floor(n/2)+1. Allowed: 1 or more. */
@@ -699,7 +699,7 @@ export type SiteDeclaration = {
         workDir?: string | undefined;
         /** Path of the masters in ZooKeeper. @default "/mesos" */
         zkPath?: string | undefined;
-        /** User of the masters in ZooKeeper; its password is the secret `zookeeper-digest`. Do not change it later: it owns the masters' nodes. @default "mesos" */
+        /** User of the masters in ZooKeeper; its password is the secret `zookeeper-digest`. Do not change the user later, because it owns the masters' nodes. @default "mesos" */
         zkUser?: string | undefined;
         /** Timeout of the ZooKeeper sessions of masters and agents, in seconds. Allowed: 1 or more. @default 10 */
         zkSessionTimeoutSec?: number | undefined;
@@ -707,7 +707,7 @@ export type SiteDeclaration = {
         registryFetchTimeoutSec?: number | undefined;
         /** Time limit for writing the registry, in seconds. Allowed: 1 or more. @default 20 */
         registryStoreTimeoutSec?: number | undefined;
-        /** Let masters that have lost their data begin a new registry by themselves, and so form an empty cluster. Without it, they begin one only when `up` starts them. @default false */
+        /** Let masters that have lost their data begin a new registry by themselves, and so form an empty cluster. With `false`, they begin a new registry only when `up` starts them. @default false */
         logAutoInitialize?: boolean | undefined;
         /** Time limit for an agent to answer a ping, in seconds. Allowed: 1 or more. @default 15 */
         agentPingTimeoutSec?: number | undefined;
@@ -723,13 +723,13 @@ export type SiteDeclaration = {
         maxCompletedTasksPerFramework?: number | undefined;
         /** Offer agents with GPUs only to frameworks that ask for GPUs. @default true */
         filterGpuResources?: boolean | undefined;
-        /** Additional Mesos flags, by their names without dashes (`offer_timeout: 30secs`). A flag that has its own field on this page is refused, and so are misspelt names and values with which Mesos would not start. Flags that only another build has are passed on with a warning. `${secret:NAME}` in a value stands for a secret of the stack. */
+        /** Additional Mesos flags, by their names without dashes (`offer_timeout: 30secs`). A flag that has its own field on this page is refused, and so are misspelt names and values with which Mesos would not start. Flags that exist only in other builds of Mesos are passed on with a warning. `${secret:NAME}` in a value stands for a secret of the stack. */
         flags?: Record<string, string | number | boolean> | undefined;
         /** Scripts that run on every host with a master, after the host's own steps, in this order, before services are set up there. Each runs once, and again when its text, its environment or its `version` changes. */
         setup?: Array<{
-            /** Name of the step, e.g. `cvmfs`. A host has each name only once. */
+            /** Name of the step, e.g. `cvmfs`. It must be unique among the steps of a host. */
             name: string;
-            /** Script that root runs on the host. It must be possible to run it again. The first line can name an interpreter, e.g. `#!/usr/bin/env python3`; otherwise, `sh -e` runs it, which stops at the first command that fails. */
+            /** Script that root runs on the host. It must be safe to run more than once. The first line can name an interpreter, e.g. `#!/usr/bin/env python3`; otherwise, `sh -e` runs it, which stops at the first command that fails. */
             script?: string | undefined;
             /** File with the script, relative to the project's folder; instead of `script`. */
             scriptFile?: string | undefined;
@@ -737,9 +737,9 @@ export type SiteDeclaration = {
             environment?: Record<string, string | number | boolean> | undefined;
             /** Change this number to run the step again although its script stays the same. Allowed: 1 or more. @default 1 */
             version?: number | undefined;
-            /** Script that runs when the step is removed, or its host. Default: what the step has done stays. */
+            /** Script that runs when the step or its host is removed. Default: none; the step's changes stay on the host. */
             undo?: string | undefined;
-            /** File with this script; instead of `undo`. */
+            /** File with the undo script; instead of `undo`. */
             undoFile?: string | undefined;
             /** Time limit for each script, in seconds. Allowed: 1 or more. @default 1800 */
             timeoutSec?: number | undefined;
@@ -763,7 +763,7 @@ export type SiteDeclaration = {
             waitSec?: number | undefined;
             /** Pause after each change of the pool, and after each failed attempt, in seconds. Allowed: 1 or more. @default 120 */
             cooldownSec?: number | undefined;
-            /** Running machines keep their image when it changes, and only new machines get the new one. Default: `up` replaces them. */
+            /** When the image changes, running machines keep the old image, and only new machines get the new one. Default: `up` replaces the running machines. */
             keepOldImages?: boolean | undefined;
         } | undefined;
         /** How Mesos is installed on the pool's hosts. Default: as on the whole site. */
@@ -780,9 +780,9 @@ export type SiteDeclaration = {
             version?: string | undefined;
             /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
             launcherDir?: string | undefined;
-            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
             binDir?: string | undefined;
-            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
             flavour?: "apache" | "clusterd" | undefined;
         } | {
             /** A package from a dnf repository. */
@@ -797,9 +797,9 @@ export type SiteDeclaration = {
             version?: string | undefined;
             /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
             launcherDir?: string | undefined;
-            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
             binDir?: string | undefined;
-            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
             flavour?: "apache" | "clusterd" | undefined;
         } | {
             /** A single .deb or .rpm file. */
@@ -810,9 +810,9 @@ export type SiteDeclaration = {
             sha256: string;
             /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
             launcherDir?: string | undefined;
-            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
             binDir?: string | undefined;
-            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
             flavour?: "apache" | "clusterd" | undefined;
         } | {
             /** An archive of a built tree, unpacked under a prefix. */
@@ -825,18 +825,18 @@ export type SiteDeclaration = {
             prefix?: string | undefined;
             /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
             launcherDir?: string | undefined;
-            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
             binDir?: string | undefined;
-            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
             flavour?: "apache" | "clusterd" | undefined;
         } | {
             /** Mesos is already on the hosts. Nothing is installed. */
             kind: "installed";
             /** Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`. */
             launcherDir?: string | undefined;
-            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
+            /** Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, `sbin` or `bin` below `prefix`. Other builds of clusterd are looked for in `bin`, then in `sbin`. */
             binDir?: string | undefined;
-            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks. @default "apache" */
+            /** `apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks. @default "apache" */
             flavour?: "apache" | "clusterd" | undefined;
         } | undefined;
         /** Resources that each agent offers. They are always set explicitly: Mesos would measure other values after a change of the machine, and then refuse the agent. */
@@ -847,9 +847,9 @@ export type SiteDeclaration = {
             memMiB: number;
             /** Disk space, in MiB. Allowed: 1 or more. */
             diskMiB: number;
-            /** Disks besides `diskMiB`, for persistent volumes of their `type`. You can add disks in place. Default: none. */
+            /** Disks in addition to `diskMiB`. Each is used for persistent volumes of the same `type`. You can add disks in place. Default: none. */
             disks?: Array<{
-                /** Where it is on the hosts. */
+                /** Path of the disk on the hosts. */
                 path: string;
                 /** Size, in MiB. Allowed: 1 or more. */
                 sizeMiB: number;
@@ -861,11 +861,11 @@ export type SiteDeclaration = {
             /** Ports, as inclusive ranges. @default ["31000-32000"] */
             ports?: Array<string> | undefined;
         };
-        /** Attributes of the agents, for the placement constraints of frameworks: text, numbers, or ranges such as `[1-5]`. Mesos removes spaces from text, and zeros before numbers. You can add attributes and extend ranges in place; any other change drains the agent and gives it a new id. */
+        /** Attributes of the agents, for the placement constraints of frameworks: text, numbers, or ranges such as `[1-5]`. Mesos removes spaces from text, and leading zeros from numbers. You can add attributes and extend ranges in place; any other change drains the agent and gives it a new id. */
         attributes?: Record<string, string | number> | undefined;
-        /** Settings that differ on some hosts, by name, range or `@GROUP`. If several entries match a host, the one for fewer of the pool's hosts takes precedence. */
+        /** Settings that differ on some hosts, by name, range or `@GROUP`. If several entries match a host, the entry that matches the fewest of the pool's hosts takes precedence. */
         overrides?: Record<string, {
-            /** Only for an entry `"@NAME"`: its hosts, in place of those of that group in `hostFiles`. Names, or ranges such as `alibuild[01-20]`. */
+            /** Only for an entry `"@NAME"`: the hosts that the entry applies to, instead of the members of the group NAME in `hostFiles`. Names, or ranges such as `alibuild[01-20]`. */
             hosts?: Array<string> | undefined;
             /** Differences from the pool's resources. */
             resources?: {
@@ -877,7 +877,7 @@ export type SiteDeclaration = {
                 diskMiB?: number | undefined;
                 /** Further disks, for persistent volumes. */
                 disks?: Array<{
-                    /** Where it is on the hosts. */
+                    /** Path of the disk on the hosts. */
                     path: string;
                     /** Size, in MiB. Allowed: 1 or more. */
                     sizeMiB: number;
@@ -927,7 +927,7 @@ export type SiteDeclaration = {
         launcher?: "linux" | "posix" | undefined;
         /** Types of images that the Mesos containerizer accepts. `docker` adds the isolator `docker/runtime`. */
         imageProviders?: Array<"docker" | "appc"> | undefined;
-        /** Logins with which the agents pull images, by the registry's `HOST` or `HOST:PORT` as it stands in the names of images; `docker.io` for Docker Hub. */
+        /** Logins with which the agents pull images, by the registry's `HOST` or `HOST:PORT` as it appears in image names; `docker.io` for Docker Hub. */
         registries?: Record<string, {
             /** Name of the stack's secret that holds `USER:PASSWORD`: `pulumi-mesos config set --secret NAME`. */
             loginSecret: string;
@@ -959,19 +959,19 @@ export type SiteDeclaration = {
             /** Files for each stream, including the current one. Allowed: 2..100. @default 4 */
             files?: number | undefined;
         } | undefined;
-        /** Share of the disk that should stay free, from 0 to 1. With less, pulled images that no container uses are removed; 0 keeps them all. Default: 0.2. Allowed: 0..1. */
+        /** Share of the disk that should stay free, from 0 to 1. When less is free, pulled images that no container uses are removed; 0 keeps them all. Default: 0.2. Allowed: 0..1. */
         imageDiskHeadroom?: number | undefined;
         /** After changing an agent, run a short task with each containerizer, and stop the rollout if it fails. @default true */
         testTasks?: boolean | undefined;
         /** Size of the fetcher's cache, in MiB. Allowed: 1 or more. @default 2048 */
         fetcherCacheMiB?: number | undefined;
-        /** Additional Mesos flags, by their names without dashes (`offer_timeout: 30secs`). A flag that has its own field on this page is refused, and so are misspelt names and values with which Mesos would not start. Flags that only another build has are passed on with a warning. `${secret:NAME}` in a value stands for a secret of the stack. */
+        /** Additional Mesos flags, by their names without dashes (`offer_timeout: 30secs`). A flag that has its own field on this page is refused, and so are misspelt names and values with which Mesos would not start. Flags that exist only in other builds of Mesos are passed on with a warning. `${secret:NAME}` in a value stands for a secret of the stack. */
         flags?: Record<string, string | number | boolean> | undefined;
         /** Scripts that run on every host of the pool, after the host's own steps, in this order, before services are set up there. Each runs once, and again when its text, its environment or its `version` changes. */
         setup?: Array<{
-            /** Name of the step, e.g. `cvmfs`. A host has each name only once. */
+            /** Name of the step, e.g. `cvmfs`. It must be unique among the steps of a host. */
             name: string;
-            /** Script that root runs on the host. It must be possible to run it again. The first line can name an interpreter, e.g. `#!/usr/bin/env python3`; otherwise, `sh -e` runs it, which stops at the first command that fails. */
+            /** Script that root runs on the host. It must be safe to run more than once. The first line can name an interpreter, e.g. `#!/usr/bin/env python3`; otherwise, `sh -e` runs it, which stops at the first command that fails. */
             script?: string | undefined;
             /** File with the script, relative to the project's folder; instead of `script`. */
             scriptFile?: string | undefined;
@@ -979,9 +979,9 @@ export type SiteDeclaration = {
             environment?: Record<string, string | number | boolean> | undefined;
             /** Change this number to run the step again although its script stays the same. Allowed: 1 or more. @default 1 */
             version?: number | undefined;
-            /** Script that runs when the step is removed, or its host. Default: what the step has done stays. */
+            /** Script that runs when the step or its host is removed. Default: none; the step's changes stay on the host. */
             undo?: string | undefined;
-            /** File with this script; instead of `undo`. */
+            /** File with the undo script; instead of `undo`. */
             undoFile?: string | undefined;
             /** Time limit for each script, in seconds. Allowed: 1 or more. @default 1800 */
             timeoutSec?: number | undefined;
@@ -1016,7 +1016,7 @@ export type SiteDeclaration = {
     frameworks?: Record<string, {
         /** Roles under which the framework may register. @default ["*"] */
         roles?: Array<string> | undefined;
-        /** System users that its tasks may run as. The first is that of tasks which name none. Default: `task-PRINCIPAL`, which the pools create; `nobody` with `taskUsers: shared`. */
+        /** System users that its tasks may run as. The first is used for tasks that do not specify a user. Default: `task-PRINCIPAL`, which the pools create; `nobody` with `taskUsers: shared`. */
         users?: Array<string> | undefined;
         /** Let the framework reserve resources and create volumes in its roles, and release its own. @default true */
         reserve?: boolean | undefined;
@@ -1028,7 +1028,7 @@ export type SiteDeclaration = {
             hosts: Array<string>;
             /** Users of these hosts that get the framework's rights, by name or id. They are not created. */
             users: Array<string | number>;
-            /** TCP port of the relay. It must be below 1024, where no ordinary user can take the relay's place. Allowed: 1..65535. @default 505 */
+            /** TCP port of the relay. It must be below 1024, so that no unprivileged user can listen on it and pose as the relay. Allowed: 1..65535. @default 505 */
             port?: number | undefined;
             /** Ranges of ports at which tasks connect to the scheduler. Security groups open them to the site's hosts. */
             schedulerPorts?: Array<string> | undefined;
@@ -1038,7 +1038,7 @@ export type SiteDeclaration = {
     }> | undefined;
     /** Read-only principals by name, for proxies and dashboards. */
     readers?: Record<string, {
-        /** Also let it read the agents' containers and metrics. Agents restart in place to learn its secret. @default true */
+        /** Also let the reader read the agents' containers and metrics. Agents restart in place to load its secret. @default true */
         agents?: boolean | undefined;
         /** System users whose tasks' sandboxes and executors it may read, as `logs` does. Both may hold secrets. Default: none. */
         sandboxes?: Array<string> | undefined;
@@ -1133,7 +1133,7 @@ export type SiteDeclaration = {
         settings?: Record<string, string | number | boolean> | undefined;
         /** Time limit for a host to become healthy after a change, in seconds. If a host exceeds it, the rollout stops. Allowed: 1 or more. @default 180 */
         healthTimeoutSec?: number | undefined;
-        /** Path of the program. Default: that of `tarball` or `image`, or that of Marathon's own package, `/usr/share/marathon/bin/marathon`, or `/usr/bin/marathon` if the package has none there. Mesos is then installed as well, for its library. */
+        /** Path of the program. Default: the program in `tarball` or `image`; with a package, `/usr/share/marathon/bin/marathon` as in Marathon's own package, or `/usr/bin/marathon` if that does not exist. With the default, Mesos is installed as well, for its library. */
         program?: string | undefined;
         /** Maximum downtime of Marathon before Mesos kills its tasks and removes the framework, in seconds. Allowed: 1 or more. @default 604800 */
         failoverTimeoutSec?: number | undefined;
@@ -1153,7 +1153,7 @@ export type SiteDeclaration = {
         onFailure?: "keep" | "rollBack" | undefined;
         /** With `rollBack`, an update is given up early when its tasks have kept failing for this many seconds and none is healthy; 0 waits for `timeoutSec`. Default: 60. Allowed: 0 or more. */
         crashLoopSec?: number | undefined;
-        /** Ids of declared apps and pods that another stack may take over. After an `up` with this entry, removing one from this stack leaves it running (docs/teams.md). Default: none. */
+        /** Ids of declared apps and pods that another stack may take over. Once `up` has deployed this list, removing a listed app or pod from this stack leaves it running (docs/teams.md). Default: none. */
         handOver?: Array<string> | undefined;
         /** Groups that belong to this stack. Apps that run in them without being declared are reported, but never deleted. */
         groups?: Record<string, {
@@ -1253,11 +1253,11 @@ export type SiteDeclaration = {
         healthTimeoutSec?: number | undefined;
         /** Who may connect to Metronome, which has no password. Only with `members`. */
         access?: {
-            /** Admit only the services that need it, administrators and `networks`, and no task. With `false`, its port is as open as Marathon's. @default true */
+            /** Admit only administrators, `networks` and the services that need Metronome, and refuse all tasks. With `false`, Metronome's port is as open as Marathon's. @default true */
             restricted?: boolean | undefined;
-            /** Networks that may run jobs, besides `firewall.admins`. Agents in them stay excluded, unless one is listed as `ADDRESS/32`. Default: none; on bare metal, `up` and the verbs connect through SSH. */
+            /** Networks that may run jobs, besides `firewall.admins`. Agents in them stay excluded, unless one is listed as `ADDRESS/32`. Default: none; on bare metal, `up` and the other commands connect through SSH. */
             networks?: Array<string> | undefined;
-            /** Users who may connect from admitted hosts that run tasks, besides root, the user for SSH and the site's services. */
+            /** Additional users who may connect from an admitted host that also runs tasks. Root, the SSH user and the site's services need not be listed. */
             users?: Array<string> | undefined;
         } | undefined;
         /** Path of the program. Default: that of `tarball` or `image`, or `/usr/bin/metronome`. */
@@ -1269,7 +1269,7 @@ export type SiteDeclaration = {
     loadBalancer?: {
         /** Hosts that run HAProxy. Each of them serves all apps. Names, or ranges such as `alibuild[01-20]`. */
         hosts: Array<string>;
-        /** A free address in the subnet of these hosts. keepalived gives it to one of them, and moves it when that one stops. Default: none. */
+        /** A free address in the subnet of these hosts. keepalived assigns the address to one of the hosts, and moves it to another when that host stops. Default: none. */
         sharedAddress?: string | undefined;
         /** VRRP's id for `sharedAddress`, which must be unique in the subnet. Default: the last number of the address. Allowed: 1..255. */
         routerId?: number | undefined;
@@ -1281,7 +1281,7 @@ export type SiteDeclaration = {
         tls?: boolean | {
             /** TCP port for HTTPS to apps with a host name. Allowed: 1..65535. @default 443 */
             port?: number | undefined;
-            /** Host names of apps, such as `*.apps.example.org`, for which the site's own authority signs a certificate (see `certificates`). Those of JupyterLabs are added, unless one of your certificates has them. */
+            /** Host names of apps, such as `*.apps.example.org`, for which the site's own authority signs a certificate (see `certificates`). The host names of JupyterLabs are added, unless one of your own certificates covers them. */
             names?: Array<string> | undefined;
             /** Your own certificates, by a name of your choice. */
             certificates?: Record<string, {
@@ -1318,9 +1318,9 @@ export type SiteDeclaration = {
         port?: number | undefined;
         /** Time for which clients may cache an answer, in seconds. Allowed: 0 or more. @default 5 */
         ttlSec?: number | undefined;
-        /** Interval at which Marathon is polled, in addition to its event stream; with `mesosDns`, at which the masters are polled, in seconds. Allowed: 1 or more. @default 10 */
+        /** Interval at which Marathon is polled, in addition to its event stream; with `mesosDns`, the interval at which the masters are polled, in seconds. Allowed: 1 or more. @default 10 */
         pollSec?: number | undefined;
-        /** Use Mesos-DNS, which takes the tasks of all frameworks from the masters. Default: the project's own name server, which knows Marathon's apps and their health. */
+        /** Use Mesos-DNS, which takes the tasks of all frameworks from the masters. Default: the project's own name server, which tracks Marathon's apps and their health. */
         mesosDns?: {
             /** Package from the hosts' package manager. It must not start any service itself. */
             package?: {
@@ -1381,13 +1381,13 @@ export type SiteDeclaration = {
             failoverTimeoutSec?: number | undefined;
             /** Time limit for Mesos to start one of the workers, in seconds. Allowed: 1 or more. @default 300 */
             startSec?: number | undefined;
-            /** When a host on which tasks fail gets no further tasks. */
+            /** When to stop launching tasks on a host where they keep failing. */
             avoid?: {
                 /** Consecutive early failures after which a host is avoided. Allowed: 1 or more. @default 3 */
                 failures?: number | undefined;
-                /** A task that fails within this time after its start has failed early; seconds. Allowed: more than 0. @default 60 */
+                /** A failure within this time after a task's start counts as an early failure; seconds. Allowed: more than 0. @default 60 */
                 earlySec?: number | undefined;
-                /** How long a host is avoided the first time; doubled each further time; seconds. Allowed: more than 0. @default 600 */
+                /** How long a host is avoided the first time, in seconds. The period doubles each further time. Allowed: more than 0. @default 600 */
                 avoidSec?: number | undefined;
                 /** The longest time that a host is avoided; seconds. Allowed: more than 0. @default 14400 */
                 maxAvoidSec?: number | undefined;
@@ -1398,7 +1398,7 @@ export type SiteDeclaration = {
             cctools?: string | undefined;
             /** Managers and workers authenticate to each other with a generated password. @default true */
             authentication?: boolean | undefined;
-            /** Campaigns encrypt their connections to workers, and fail if their CCTools is older than 7.4. Default: those with `ownWorkers` encrypt if they can, unless `masters.tls` is false. Credentials never take this way. */
+            /** Campaigns encrypt their connections to workers, and fail if their CCTools is older than 7.4. Default: those with `ownWorkers` encrypt if they can, unless `masters.tls` is false. Credentials are never sent over these connections. */
             tls?: boolean | undefined;
             /** File from which workers read this password. `up` writes it on the agents of the site's pools; put it on other agents yourself. Default: `/etc/mesos-workers/password`; with `existing` masters, set this or `pools`. */
             passwordFileOnAgents?: string | undefined;
@@ -1410,20 +1410,20 @@ export type SiteDeclaration = {
             filling?: {
                 /** Roles in the order in which they give way. Each gives way to the roles after it, and to all that are not listed. */
                 roles: Array<string>;
-                /** Time that a worker in the way has to finish its jobs before it is evicted, in seconds. Default: 15. Allowed: 0 or more. */
+                /** How long a worker that blocks other work may take to finish its jobs before it is evicted, in seconds. Default: 15. Allowed: 0 or more. */
                 graceSec?: number | undefined;
             } | undefined;
             /** Pools whose agents run workers. Default: all. */
             pools?: Array<string> | undefined;
             /** Interval at which managers are asked for their tasks, in seconds. Allowed: 1 or more. @default 1 */
             pollSec?: number | undefined;
-            /** Sizes of workers for your own managers, the smallest first. Those of a campaign have the size of its tasks. */
+            /** Sizes of workers for your own managers, the smallest first. A campaign's workers have the size of its tasks. */
             sizes?: Array<{
                 /** Name of the size, for pages and metrics. */
                 name: string;
                 /** Cores that the worker offers to Work Queue. Allowed: 1 or more. @default 1 */
                 cores?: number | undefined;
-                /** CPUs that Mesos reserves for the worker. Default: as many as `cores`. Campaigns follow the ratio of the first size. Allowed: more than 0. */
+                /** CPUs that Mesos reserves for the worker. Default: as many as `cores`. The workers of campaigns use the first size's ratio of `cpus` to `cores`. Allowed: more than 0. */
                 cpus?: number | undefined;
                 /** Memory for tasks; the worker itself gets 64 MiB more; MiB. Allowed: 1 or more. */
                 memMiB: number;
@@ -1523,13 +1523,13 @@ export type SiteDeclaration = {
             failoverTimeoutSec?: number | undefined;
             /** Time limit for Mesos to start one of the agents, in seconds. Allowed: 1 or more. @default 300 */
             startSec?: number | undefined;
-            /** When a host on which tasks fail gets no further tasks. */
+            /** When to stop launching tasks on a host where they keep failing. */
             avoid?: {
                 /** Consecutive early failures after which a host is avoided. Allowed: 1 or more. @default 3 */
                 failures?: number | undefined;
-                /** A task that fails within this time after its start has failed early; seconds. Allowed: more than 0. @default 60 */
+                /** A failure within this time after a task's start counts as an early failure; seconds. Allowed: more than 0. @default 60 */
                 earlySec?: number | undefined;
-                /** How long a host is avoided the first time; doubled each further time; seconds. Allowed: more than 0. @default 600 */
+                /** How long a host is avoided the first time, in seconds. The period doubles each further time. Allowed: more than 0. @default 600 */
                 avoidSec?: number | undefined;
                 /** The longest time that a host is avoided; seconds. Allowed: more than 0. @default 14400 */
                 maxAvoidSec?: number | undefined;
@@ -1603,7 +1603,7 @@ export type SiteDeclaration = {
                     readOnly?: boolean | undefined;
                 }> | undefined;
             } | undefined;
-            /** DDS on the framework's hosts, which uses `dds-info` to list the agents. */
+            /** The DDS installation on the framework's hosts. The framework uses its `dds-info` to list the agents. */
             tools?: {
                 /** DDS' script `DDS_env.sh` on the framework's hosts. Default: the tools are on PATH. */
                 setup?: string | undefined;
@@ -1614,7 +1614,7 @@ export type SiteDeclaration = {
             } | undefined;
             /** Interval at which the sessions' commanders are contacted, in seconds. Allowed: 1 or more. @default 5 */
             pollSec?: number | undefined;
-            /** Time without a listener at the commander's address after which a session is over, in seconds. Allowed: 1 or more. @default 60 */
+            /** Time after which a session is considered over if nothing listens at its commander's address, in seconds. Allowed: 1 or more. @default 60 */
             goneSec?: number | undefined;
         } | undefined;
         /** Interactive analysis: a JupyterLab for each user, and Dask clusters whose workers are Mesos tasks. */
@@ -1644,13 +1644,13 @@ export type SiteDeclaration = {
             failoverTimeoutSec?: number | undefined;
             /** Time limit for Mesos to start one of the workers, in seconds. Allowed: 1 or more. @default 300 */
             startSec?: number | undefined;
-            /** When a host on which tasks fail gets no further tasks. */
+            /** When to stop launching tasks on a host where they keep failing. */
             avoid?: {
                 /** Consecutive early failures after which a host is avoided. Allowed: 1 or more. @default 3 */
                 failures?: number | undefined;
-                /** A task that fails within this time after its start has failed early; seconds. Allowed: more than 0. @default 60 */
+                /** A failure within this time after a task's start counts as an early failure; seconds. Allowed: more than 0. @default 60 */
                 earlySec?: number | undefined;
-                /** How long a host is avoided the first time; doubled each further time; seconds. Allowed: more than 0. @default 600 */
+                /** How long a host is avoided the first time, in seconds. The period doubles each further time. Allowed: more than 0. @default 600 */
                 avoidSec?: number | undefined;
                 /** The longest time that a host is avoided; seconds. Allowed: more than 0. @default 14400 */
                 maxAvoidSec?: number | undefined;
@@ -1677,7 +1677,7 @@ export type SiteDeclaration = {
                 role?: string | undefined;
                 /** Replaces the common `maxWorkers`. Allowed: 1 or more. */
                 maxWorkers?: number | undefined;
-                /** Differences from the common `notebook`. */
+                /** This user's overrides of the common `notebook`. */
                 notebook?: {
                     /** CPUs. Allowed: 0.01 or more. */
                     cpus?: number | undefined;
@@ -1759,7 +1759,7 @@ export type SiteDeclaration = {
             shareSec?: number | undefined;
             /** Time limit for a worker to hand its results to others before it is killed, in seconds. Allowed: 1 or more. @default 60 */
             retireSec?: number | undefined;
-            /** Time after which the workers of a kernel that hangs or is cut off are ended, in seconds. Allowed: 15 or more. @default 300 */
+            /** Time after which a kernel's workers are stopped if the kernel hangs or is unreachable, in seconds. Allowed: 15 or more. @default 300 */
             leaseSec?: number | undefined;
         } | undefined;
         /** Folders with one campaign in each YAML or JSON file: `kind: production` or `kind: validation`, its fields, and a `name` unless it is the file's. Paths are relative to the project's folder; subfolders are included. Default: none. */
@@ -1768,15 +1768,15 @@ export type SiteDeclaration = {
         validations?: Record<string, {
             /** Host that runs the campaign's manager, to which the workers connect, and keeps the results. */
             host: string;
-            /** TCP port of the manager. Default: 9123 if it is free on the host, or else another that the campaign then keeps. Allowed: 1..65535. */
+            /** TCP port of the manager. Default: 9123 if it is free on the host, or else another port, which the campaign then keeps. Allowed: 1..65535. */
             port?: number | undefined;
-            /** TCP port of the campaign's page, metrics and health check. Default: 9180 if it is free on the host, or else another that the campaign then keeps. Allowed: 1..65535. */
+            /** TCP port of the campaign's page, metrics and health check. Default: 9180 if it is free on the host, or else another port, which the campaign then keeps. Allowed: 1..65535. */
             statusPort?: number | undefined;
             /** Folder for the results and for the data that an interrupted run needs to continue. Default: `mesos-campaign/KIND-NAME` on the host's data volume, or else in `/var/lib`. */
             dir?: string | undefined;
-            /** Its workers have a password and a system user that no others have, and its folders and logs are private. Default: true; with `existing` masters, it must be set. */
+            /** Gives the campaign's workers a password and a system user of their own, and makes its folders and logs private. Default: true; with `existing` masters, it must be set. */
             ownWorkers?: boolean | undefined;
-            /** Groups at the issuer of `pages.login` (docs/logins.md) whose members may read its logs and results, and control it. Default: none; the token works either way. */
+            /** Groups at the issuer of `pages.login` (docs/logins.md) whose members may read its logs and results, and control it. Default: none; access by token works with or without groups. */
             owners?: Array<string> | undefined;
             /** Programs and data that are copied into the folder of each task. A relative path names a text or binary file of up to 1 MiB in the project's folder, an absolute one a file on the host. */
             files?: Array<string> | undefined;
@@ -1799,9 +1799,9 @@ export type SiteDeclaration = {
                 onWorkers?: {
                     /** Files or folders that tasks must see. */
                     paths: Array<string>;
-                    /** How long the campaign waits for them on a first worker; seconds. Allowed: 0 or more. @default 3600 */
+                    /** How long the campaign waits for these paths to appear on a first worker; seconds. Allowed: 0 or more. @default 3600 */
                     waitSec?: number | undefined;
-                    /** How long each task then waits for them on its own host; seconds. Allowed: 0 or more. @default 1800 */
+                    /** How long each task then waits for these paths on its own host; seconds. Allowed: 0 or more. @default 1800 */
                     lagSec?: number | undefined;
                 } | undefined;
                 /** How long to wait for missing files, such as a release that is being published; seconds. Allowed: 0 or more. @default 0 */
@@ -1824,7 +1824,7 @@ export type SiteDeclaration = {
                 file: string;
                 /** Environment variable that gives tasks the path of their copy, e.g. `BEARER_TOKEN_FILE`. @default "X509_USER_PROXY" */
                 variable?: string | undefined;
-                /** No task starts with less validity than this; hours. Default: 1 hour for a proxy, 5 minutes for a token. Allowed: 0 or more. */
+                /** Minimum remaining validity for a task to start; hours. Default: 1 hour for a proxy, 5 minutes for a token. Allowed: 0 or more. */
                 hours?: number | undefined;
             }> | undefined;
             /** Other hosts to which `https://` storage may redirect. `https://HOST` and `https://*.DOMAIN` get the token if they demand it. `http://HOST` and `http://*.DOMAIN` allow unencrypted transfers, without the token. Default: none. */
@@ -1835,7 +1835,7 @@ export type SiteDeclaration = {
             retries?: number | undefined;
             /** Time on a worker after which a task is ended and counts as failed; seconds. Default: no limit. Allowed: 1 or more. */
             timeLimitSec?: number | undefined;
-            /** `RELEASE` or `RELEASE.BUILDER` of `workloads.builds`. Each of its published runs is validated. Tasks start with its environment; `{release}` is its folder, and `{reference}` what `{input}` was in the last good run. Default: the validation runs once. */
+            /** `RELEASE` or `RELEASE.BUILDER` of `workloads.builds`. Each of its published runs is validated. Tasks start with its environment; `{release}` is its folder, and `{reference}` is the file that corresponds to `{input}` in the last good run. Default: the validation runs once. */
             release?: string | undefined;
             /** With `release`, the number of runs whose results and reports are kept, besides the last good one. Default: 10. Allowed: 1 or more. */
             keepRuns?: number | undefined;
@@ -1880,15 +1880,15 @@ export type SiteDeclaration = {
         productions?: Record<string, {
             /** Host that runs the campaign's manager, to which the workers connect, and keeps the results. */
             host: string;
-            /** TCP port of the manager. Default: 9123 if it is free on the host, or else another that the campaign then keeps. Allowed: 1..65535. */
+            /** TCP port of the manager. Default: 9123 if it is free on the host, or else another port, which the campaign then keeps. Allowed: 1..65535. */
             port?: number | undefined;
-            /** TCP port of the campaign's page, metrics and health check. Default: 9180 if it is free on the host, or else another that the campaign then keeps. Allowed: 1..65535. */
+            /** TCP port of the campaign's page, metrics and health check. Default: 9180 if it is free on the host, or else another port, which the campaign then keeps. Allowed: 1..65535. */
             statusPort?: number | undefined;
             /** Folder for the results and for the data that an interrupted run needs to continue. Default: `mesos-campaign/KIND-NAME` on the host's data volume, or else in `/var/lib`. */
             dir?: string | undefined;
-            /** Its workers have a password and a system user that no others have, and its folders and logs are private. Default: true; with `existing` masters, it must be set. */
+            /** Gives the campaign's workers a password and a system user of their own, and makes its folders and logs private. Default: true; with `existing` masters, it must be set. */
             ownWorkers?: boolean | undefined;
-            /** Groups at the issuer of `pages.login` (docs/logins.md) whose members may read its logs and results, and control it. Default: none; the token works either way. */
+            /** Groups at the issuer of `pages.login` (docs/logins.md) whose members may read its logs and results, and control it. Default: none; access by token works with or without groups. */
             owners?: Array<string> | undefined;
             /** Programs and data that are copied into the folder of each task. A relative path names a text or binary file of up to 1 MiB in the project's folder, an absolute one a file on the host. */
             files?: Array<string> | undefined;
@@ -1911,9 +1911,9 @@ export type SiteDeclaration = {
                 onWorkers?: {
                     /** Files or folders that tasks must see. */
                     paths: Array<string>;
-                    /** How long the campaign waits for them on a first worker; seconds. Allowed: 0 or more. @default 3600 */
+                    /** How long the campaign waits for these paths to appear on a first worker; seconds. Allowed: 0 or more. @default 3600 */
                     waitSec?: number | undefined;
-                    /** How long each task then waits for them on its own host; seconds. Allowed: 0 or more. @default 1800 */
+                    /** How long each task then waits for these paths on its own host; seconds. Allowed: 0 or more. @default 1800 */
                     lagSec?: number | undefined;
                 } | undefined;
                 /** How long to wait for missing files, such as a release that is being published; seconds. Allowed: 0 or more. @default 0 */
@@ -1936,7 +1936,7 @@ export type SiteDeclaration = {
                 file: string;
                 /** Environment variable that gives tasks the path of their copy, e.g. `BEARER_TOKEN_FILE`. @default "X509_USER_PROXY" */
                 variable?: string | undefined;
-                /** No task starts with less validity than this; hours. Default: 1 hour for a proxy, 5 minutes for a token. Allowed: 0 or more. */
+                /** Minimum remaining validity for a task to start; hours. Default: 1 hour for a proxy, 5 minutes for a token. Allowed: 0 or more. */
                 hours?: number | undefined;
             }> | undefined;
             /** Other hosts to which `https://` storage may redirect. `https://HOST` and `https://*.DOMAIN` get the token if they demand it. `http://HOST` and `http://*.DOMAIN` allow unencrypted transfers, without the token. Default: none. */
@@ -1965,7 +1965,7 @@ export type SiteDeclaration = {
             outputs?: Array<string> | undefined;
             /** Share of the jobs that may fail in a production that passes; percent. Default: 0. Allowed: 0 or more. */
             maxFailedPercent?: number | undefined;
-            /** Jobs may give the same bytes in `{output}`. Otherwise the production fails if that cannot be chance. Changing it repeats no job. Default: false. */
+            /** Allows jobs to write identical `{output}` files. Otherwise, identical results fail the production unless they could be a coincidence. Changing this setting repeats no job. Default: false. */
             allowIdenticalResults?: boolean | undefined;
             /** Combines the jobs' results into one, in steps of `fanIn`. Changing it repeats no job. Default: no merge. */
             merge?: {
@@ -1994,9 +1994,9 @@ export type SiteDeclaration = {
         }> | undefined;
         /** Release builds with aliBuild, on a schedule or on demand. They are tested, and published only as a whole. */
         builds?: {
-            /** System user of the builds. The pools must create one that you name. Default: `mesos-build`; `nobody` with `taskUsers: shared`. */
+            /** System user of the builds. If you name a user, the pools must create it. Default: `mesos-build`; `nobody` with `taskUsers: shared`. */
             user?: string | undefined;
-            /** Principal with which the store launches builds, in its first role. Unless `frameworks` declares it, it has the role `builds`. Default: `builds`. */
+            /** Principal with which the store launches builds, in its first role. A principal that `frameworks` does not declare has the role `builds`. Default: `builds`. */
             principal?: string | undefined;
             /** A Marathon app on one host that publishes the packages of good builds and provides them to later builds. */
             store: {
@@ -2024,7 +2024,7 @@ export type SiteDeclaration = {
                 zkPath?: string | undefined;
                 /** Number of runs of each build whose results and logs are kept. Allowed: 1 or more. @default 50 */
                 keepRuns?: number | undefined;
-                /** Number of published runs of each build whose packages are kept. Packages that only older runs use are deleted. Default: all, until less than `freeMiB` is free; then the oldest runs go, but the newest 5 of each build stay. Allowed: 1 or more. */
+                /** Number of published runs of each build whose packages are kept. Packages that only older runs use are deleted. Default: all, until less than `freeMiB` is free; then the oldest runs are deleted, except the newest 5 of each build. Allowed: 1 or more. */
                 keepReleases?: number | undefined;
                 /** Disk space that must stay free; MiB. Below this, nothing is published, and a new store is refused. Allowed: 0 or more. @default 10000 */
                 freeMiB?: number | undefined;
@@ -2033,9 +2033,9 @@ export type SiteDeclaration = {
             };
             /** Copies of the sources' git repositories: on the store's host, and from there on each builder. */
             mirror?: {
-                /** Git repositories, including the recipes', by the name of their package in lower case. Builders read them only from the mirror. A build fails if its recipe has another URL, unless `replaces` names that. */
+                /** Git repositories, including the recipes', by the name of their package in lower case. Builders read them only from the mirror. A build fails if its recipe has another URL, unless `replaces` lists that URL. */
                 sources?: Record<string, string> | undefined;
-                /** By the name of a source, the other URLs in recipes for which it stands. Default: none. */
+                /** Other URLs in recipes that a source replaces, by the name of the source. Default: none. */
                 replaces?: Record<string, Array<string>> | undefined;
                 /** Whether the store also keeps the sources that builders find in the recipes. Otherwise, each builder fetches its own copies. @default true */
                 automatic?: boolean | undefined;
@@ -2046,7 +2046,7 @@ export type SiteDeclaration = {
                 /** Folder in which builders keep copies of the repositories. @default "/var/lib/mesos-builds" */
                 dir?: string | undefined;
             } | undefined;
-            /** Groups at the issuer of `pages.login` (docs/logins.md) whose members may accept, withdraw, promote and retry releases on the store's page. Default: none; the token works either way. */
+            /** Groups at the issuer of `pages.login` (docs/logins.md) whose members may accept, withdraw, promote and retry releases on the store's page. Default: none; access by token works with or without groups. */
             releaseManagers?: Array<string> | undefined;
             /** Networks that may read the packages, logs and delivered files of a private store. A store is private once it has read a source that needs a login, or if this is set. Default: none. */
             readers?: Array<string> | undefined;
@@ -2096,7 +2096,7 @@ export type SiteDeclaration = {
                     /** Interval at which the tags are read; seconds. Allowed: 1 or more. @default 60 */
                     everySec?: number | undefined;
                 } | undefined;
-                /** Validations that a run must pass before it becomes `latest` and enters the package repositories. With `[]`, verdicts only inform. Default: all that name the release. */
+                /** Validations that a run must pass before it becomes `latest` and enters the package repositories. With `[]`, verdicts are only informational. Default: all that name the release. */
                 waitFor?: Array<string> | undefined;
                 /** The recipes for the packages. */
                 recipes: {
@@ -2199,7 +2199,7 @@ export type SiteDeclaration = {
                     formats: Array<"rpm" | "deb">;
                     /** First part of all package names. The packages are installed below `/opt/NAME`. */
                     name: string;
-                    /** File on the host with a secret OpenPGP key without a passphrase. This stack does not create it. Default: the key that follows from the generated secret `builds-signing-key`. */
+                    /** File on the host with a secret OpenPGP key without a passphrase. This stack does not create it. Default: a key derived from the generated secret `builds-signing-key`. */
                     signingKeyFile?: string | undefined;
                 } | undefined;
                 /** Also deliver the releases' candidates (`pulumi-mesos build` with options), but never as `latest`. @default false */
@@ -2208,9 +2208,9 @@ export type SiteDeclaration = {
                 keep?: number | undefined;
                 /** Interval at which the store is read; seconds. Allowed: 1..86400. @default 60 */
                 everySec?: number | undefined;
-                /** No package is unpacked while less is free in `dir`; MiB. Allowed: 0 or more. @default 10000 */
+                /** Free disk space that `dir` must have before a package is unpacked; MiB. Allowed: 0 or more. @default 10000 */
                 freeMiB?: number | undefined;
-                /** Networks that may read its files, if they are private or this is set. Default: the `readers` of the builds. */
+                /** Networks that may read the delivery's files. Access is restricted only if the files are private or this field is set. Default: the `readers` of the builds. */
                 readers?: Array<string> | undefined;
                 /** System user. With `cvmfs`, set it to the repository's owner. Default: `mesos-delivery`. */
                 user?: string | undefined;
@@ -2275,7 +2275,7 @@ export type SiteDeclaration = {
             /** Ports, e.g. `31000-31009`. They must be among the `ports` of the pool. */
             ports?: Array<string> | undefined;
         };
-        /** Labels of the reservation, which are part of each offer. Use them only for frameworks that recognize their reservations by labels. Others regard labelled resources as those of another framework. */
+        /** Labels of the reservation, which are part of each offer. Use them only for frameworks that recognize their reservations by labels. Other frameworks treat labelled resources as belonging to a different framework. */
         labels?: Record<string, string> | undefined;
         /** Persistent volumes by id. Their data outlives the tasks. To remove one, set `confirm`. */
         volumes?: Record<string, {
@@ -2294,11 +2294,11 @@ export type SiteDeclaration = {
         /** Duration, in seconds. Default: unlimited. Allowed: 1 or more. */
         durationSec?: number | undefined;
     }> | undefined;
-    /** Backups of ZooKeeper's data, the masters' registry, Pulumi's state, the programs and all data. `false`: the site is meant to have none. Default: none, with a warning. */
+    /** Backups of ZooKeeper's data, the masters' registry, Pulumi's state, the programs and all data. `false`: the site deliberately has no backups. Default: none, with a warning. */
     backup?: false | {
-        /** Public keys for which backups are encrypted with age (`age-keygen`). Any one of the private keys can restore a backup. Keep one outside the site, together with the stack's passphrase. */
+        /** Public keys for which backups are encrypted with age (`age-keygen`). Any one of the private keys can restore a backup. Keep a private key outside the site. */
         recipients: Array<string>;
-        /** Destination: `ssh://user@host[:port]/folder`, `s3://bucket[/folder]` (see `s3`), or a folder of this machine (relative to the project's folder), which the hosts cannot save their data to. @default "backups" */
+        /** Destination: `ssh://user@host[:port]/folder`, `s3://bucket[/folder]` (see `s3`), or a folder of this machine (relative to the project's folder). The hosts cannot save their data to such a folder. @default "backups" */
         to?: string | undefined;
         /** S3-compatible store for `s3://` destinations: Amazon S3, Ceph, OpenStack Swift or MinIO. The bucket must exist. The stack's secrets `backup-s3-access-key` and `backup-s3-secret-key` hold its key, which needs permission to list, read, write and delete objects in the bucket. */
         s3?: {
@@ -2309,24 +2309,24 @@ export type SiteDeclaration = {
         } | undefined;
         /** Number of backups to keep. After each good backup, older ones of this cluster are deleted. Allowed: 1 or more. @default 14 */
         keep?: number | undefined;
-        /** Deployments and `pulumi-mesos backup` also keep the Mesos, Marathon and Metronome that the hosts run, each release once. `restore` then does not need their sources. @default true */
+        /** Deployments and `pulumi-mesos backup` also save one copy of each release of Mesos, Marathon and Metronome that the hosts run. `restore` then does not need the original sources. @default true */
         programs?: boolean | undefined;
-        /** Daily backups by the hosts themselves. A systemd timer runs on every ZooKeeper host and on every master; the leader of each makes the backup. The hosts do not have Pulumi's state: each deployment saves it. `false`: the hosts save nothing, not even data. Default: on, if `to` is `ssh://user@…` or `s3://…`. */
+        /** Daily backups by the hosts themselves. A systemd timer runs on every ZooKeeper host and on every master; the ZooKeeper leader and the leading master make the backups. Pulumi's state is saved by each deployment instead, because the hosts do not have it. `false`: the hosts save nothing, not even data. Default: on, if `to` is `ssh://user@…` or `s3://…`. */
         timer?: false | {
-            /** Times of the daily backups, by the hosts' clocks. A backup that was missed while a host was off is made when it starts. @default ["02:30"] */
+            /** Times of the daily backups, by the hosts' clocks. A backup that was missed while a host was off is made when the host starts. @default ["02:30"] */
             at?: Array<string> | undefined;
             /** The store: `ssh://[user@]host[:port]/folder`, `s3://bucket[/folder]` (see `s3`), or a folder that every host mounts from another machine. Default: `backup.to`. */
             to?: string | undefined;
-            /** `perHost`: an agent can change only its own backups. On an SSH store, `up` allows a confined key for each host; for S3, each agent with data needs the secrets `backup-s3-access-key-HOST` and `backup-s3-secret-key-HOST`; a folder is refused for such agents. `shared`: all hosts get one login, with which each can delete every backup. For SSH, that is the private key in the stack's secret `backup-key`. @default "perHost" */
+            /** `perHost`: an agent can change only its own backups. On an SSH store, `up` authorizes a restricted key for each host; for S3, each agent with data needs the secrets `backup-s3-access-key-HOST` and `backup-s3-secret-key-HOST`; a folder cannot be the store if any agent has data. `shared`: all hosts get the same login, so each host can delete every backup. For SSH, the login is the private key in the stack's secret `backup-key`. @default "perHost" */
             access?: "perHost" | "shared" | undefined;
-            /** Host keys of the SSH store. No other key is accepted. If there are none, `up` reads them there. */
+            /** Host keys of the SSH store. No other key is accepted. If the list is empty, `up` reads the keys from the store. */
             hostKeys?: Array<string> | undefined;
             /** Time limit for a host to become healthy after a change, in seconds. If a host exceeds it, the rollout stops. Allowed: 1 or more. @default 60 */
             healthTimeoutSec?: number | undefined;
         } | undefined;
-        /** Further data, or other settings for some, by names of your choice. The hosts save the workloads' data, persistent volumes and the directories that apps and jobs write to without an entry. Default: none. */
+        /** Additional data to save, or different settings for data that is already saved, by names of your choice. Even without an entry, the hosts save the workloads' data, persistent volumes, and the directories that apps and jobs write to. Default: none. */
         data?: Record<string, {
-            /** App or pod whose persistent volumes are saved. With `path`, the one that uses the directory: a restore stops it meanwhile. */
+            /** App or pod whose persistent volumes are saved. With `path`, the app or pod that uses the directory, and is stopped during a restore. */
             app?: string | undefined;
             /** Directory on each of the hosts. Other file systems below it are left out. */
             path?: string | undefined;
@@ -2334,28 +2334,28 @@ export type SiteDeclaration = {
             volume?: string | undefined;
             /** `builds` for the build store, `analysis` for the notebooks of all users, `productions` or `validations` for all such campaigns, or e.g. `productions.NAME` for one. */
             workload?: string | undefined;
-            /** For `app` and `path`: the hosts that may have the data. Only they get its password. Names, or ranges such as `alibuild[01-20]`. */
+            /** For `app` and `path`: the hosts that may have the data. Only these hosts get the password of its backups. Names, or ranges such as `alibuild[01-20]`. */
             hosts?: Array<string> | undefined;
-            /** Pool of these hosts; instead of `hosts`. */
+            /** Pool whose hosts may have the data; instead of `hosts`. */
             pool?: string | undefined;
             /** Shell command that runs in each directory or volume before it is saved, such as a database's dump. If it fails, nothing is saved or deleted. */
             before?: string | undefined;
-            /** User of that command. Default: the owner of the directory. */
+            /** User that runs the `before` command. Default: the owner of the directory. */
             user?: string | undefined;
-            /** Time limit for that command, in seconds. Allowed: 1 or more. @default 3600 */
+            /** Time limit for the `before` command, in seconds. Allowed: 1 or more. @default 3600 */
             beforeTimeoutSec?: number | undefined;
             /** Paths that are left out, relative to the directory, with the wildcards `*` and `**`. */
             exclude?: Array<string> | undefined;
             /** Times of the daily backups. Default: `timer.at`. */
             at?: Array<string> | undefined;
-            /** Keeps this many of the latest snapshots, and one for each of as many days. Default: `backup.keep`. Allowed: 1 or more. */
+            /** Number of latest snapshots to keep. The same number of daily snapshots is kept too. Default: `backup.keep`. Allowed: 1 or more. */
             keep?: number | undefined;
-            /** Also keeps one snapshot for each of this many months. Allowed: 0 or more. @default 0 */
+            /** Number of monthly snapshots to keep in addition. Allowed: 0 or more. @default 0 */
             keepMonthly?: number | undefined;
             /** Separate account at the store: an SSH user with the secret `backup-key-LOGIN`, or the secrets `backup-s3-access-key-LOGIN` and `backup-s3-secret-key-LOGIN`. All hosts of the entry share it. Default: see `timer.access`. */
             login?: string | undefined;
         }> | undefined;
-        /** Data that is not saved, by the names that `check` lists, such as `analysis` or `productions.pilot`. `*`: all that has no entry in `data`. */
+        /** Data that is not saved, by the names that `check` lists, such as `analysis` or `productions.pilot`. `*`: all data that has no entry in `data`. */
         exclude?: Array<string> | undefined;
         /** Maximum age of a backup, in hours. `pulumi-mesos status` reports an older one as a problem, and a restore from it needs `--accept-old`. Allowed: more than 0. @default 48 */
         maxAgeHours?: number | undefined;
@@ -2379,7 +2379,7 @@ export type SiteDeclaration = {
         everySec?: number | undefined;
         /** Time for which metrics are kept, in days. Allowed: 1 or more. @default 30 */
         keepDays?: number | undefined;
-        /** Share of their file system that the metrics may take. Beyond it, the oldest are deleted before `keepDays`. Allowed: 1..100. @default 50 */
+        /** Maximum share of the file system that stored metrics may use. Above this limit, the oldest metrics are deleted even if they are newer than `keepDays`. Allowed: 1..100. @default 50 */
         maxDiskPercent?: number | undefined;
         /** `host:port` or URL of each Alertmanager that receives the alerts, without `/api/…`. Without one, alerts appear only in `status` and on Prometheus' page. */
         alertmanagers?: Array<string> | undefined;
@@ -2391,7 +2391,7 @@ export type SiteDeclaration = {
             passwordSecret?: string | undefined;
             /** Name of the stack's secret that holds a bearer token; instead of `user`. Default: none. */
             tokenSecret?: string | undefined;
-            /** Certificates, in PEM format, of the authorities that may have signed those of the Alertmanagers. Default: the authorities that the host trusts. */
+            /** Certificates, in PEM format, of the authorities that may have signed the Alertmanagers' certificates. Default: the authorities that the host trusts. */
             ca?: string | undefined;
         } | undefined;
         /** Send the alert `Heartbeat` all the time, for a receiver that raises the alarm when it stops. Default: false. */
@@ -2419,7 +2419,7 @@ export type SiteDeclaration = {
         rules?: Record<string, {
             /** Condition in PromQL. Each series of its result is one alert. */
             expr: string;
-            /** One line for people. It can use Prometheus' templates, such as `{{ $labels.instance }}`. */
+            /** One-line summary of the alert. It can use Prometheus' templates, such as `{{ $labels.instance }}`. */
             summary: string;
             /** Value of the label `severity`. @default "warning" */
             severity?: "warning" | "critical" | undefined;
@@ -2439,11 +2439,11 @@ export type SiteDeclaration = {
     frontPage?: {
         /** Hosts that serve the page. The site's other pages link to the first one. Names, or ranges such as `alibuild[01-20]`. */
         hosts: Array<string>;
-        /** Networks that may read the page, such as `10.1.2.0/24`. The server refuses all others, and the firewall follows. */
+        /** Networks that may read the page, such as `10.1.2.0/24`. The server refuses all other networks, and the firewall rules are derived from this list. */
         from: Array<string>;
         /** TCP port of the page. Allowed: 1..65535. @default 4051 */
         port?: number | undefined;
-        /** Host names that the load balancers redirect to the page, as they do their own addresses. Default: none. */
+        /** Host names that the load balancers redirect to the page. They also redirect requests for their own addresses. Default: none. */
         names?: Array<string> | undefined;
         /** Interval at which the page's data is collected, in seconds. Allowed: 1 or more. @default 10 */
         everySec?: number | undefined;
@@ -2454,7 +2454,7 @@ export type SiteDeclaration = {
     pages?: {
         /** HTTPS. The site's own authority signs a certificate for each server (see `certificates`). `false`: only HTTP. Default: on. */
         tls?: boolean | {
-            /** `offered`: each server speaks HTTPS beside HTTP, on the same port. `required`: it also refuses tokens that arrive by HTTP. Either can be set at any time, and no page restarts. @default "required" */
+            /** `offered`: each server speaks HTTPS beside HTTP, on the same port. `required`: the same, but tokens that arrive by HTTP are refused. You can change the mode at any time, and no server restarts. @default "required" */
             mode?: "offered" | "required" | undefined;
         } | undefined;
         /** The load balancers serve the front page at `https://DOMAIN/`, and each other page at a name of its own, such as `https://builds.DOMAIN/`. No app can have these names. Default: each page has only its host's address. */
@@ -2475,7 +2475,7 @@ export type SiteDeclaration = {
             nameClaim?: string | undefined;
             /** Claim with a person's groups. @default "groups" */
             groupsClaim?: string | undefined;
-            /** Time after which the issuer is asked about a person again, in seconds. Somebody who is removed from a group keeps its rights for at most this long. Allowed: 1 or more. @default 300 */
+            /** Time after which a user's login is checked with the issuer again, in seconds. A user who is removed from a group keeps the group's rights for at most this long. Allowed: 1 or more. @default 300 */
             sessionSec?: number | undefined;
             /** Release archive of oauth2-proxy 7.15.6 or newer, with `oauth2-proxy` in its top folder. Default: none; `program` is required then. */
             tarball?: {

@@ -56,12 +56,16 @@ export function checkMasterChange(old: MasterService, next: MasterService): Issu
         ];
     }
     const isQuorumChanged = next.quorum !== old.quorum;
-    if (Math.abs(next.quorum - old.quorum) > 1 || (added + removed > 0 && isQuorumChanged))
+    const areMastersChanged = added + removed > 0;
+    if (Math.abs(next.quorum - old.quorum) > 1 || (areMastersChanged && isQuorumChanged)) {
+        const step = areMastersChanged
+            ? `masters and quorum cannot change together, from ${oldCount} with quorum ${old.quorum} to ${nextCount} with ${next.quorum}`
+            : `cannot change from ${old.quorum} to ${next.quorum} at once`;
         return [
             makeIssue(
                 "MASTER_QUORUM_STEP",
                 "masters.quorum",
-                `masters and quorum cannot change together, from ${oldCount} with quorum ${old.quorum} to ${nextCount} with ${next.quorum}: during the change, some masters would use the old quorum and some the new one`,
+                `${step}: during the change, some masters would use the old quorum and some the new one`,
                 {
                     value,
                     allowed:
@@ -70,6 +74,7 @@ export function checkMasterChange(old: MasterService, next: MasterService): Issu
                 },
             ),
         ];
+    }
     if (added > 0 && removed > 1)
         return [
             makeIssue("MASTER_REPLACE_MANY", "masters.members", `${removed} masters are replaced at once`, {

@@ -15,7 +15,7 @@ const installFields = {
         .enum(["apache", "clusterd"])
         .default("apache")
         .describe(
-            "`apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks.",
+            "`apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which also supports cgroup v2. Choosing `clusterd` also changes the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that clusterd's package lacks.",
         ),
 };
 

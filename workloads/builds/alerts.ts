@@ -70,14 +70,15 @@ export function listBuildAlerts({
         alert: "WrongRelease",
         // A withdrawal takes up to a minute to reach a delivery.
         expr: "builds_release_problems > 0 and builds_release_problems offset 1m > 0",
-        summary: "users of {{ $labels.build }} do not get the release that was decided, or its verdict is in doubt",
+        summary: "users of {{ $labels.build }} do not get the intended release, or its verdict is in doubt",
         page: store.url,
     };
     const held: Alert = {
         ...WARNING,
         alert: "ReleaseChainBroken",
         expr: "builds_chain_held + builds_chain_troubles > 0",
-        summary: "the build store holds all releases, or gets no answer from ZooKeeper, a delivery or a validation",
+        summary:
+            "all releases are on hold, or the build store gets no answer from ZooKeeper, a delivery or a validation",
         page: store.url,
     };
     return [

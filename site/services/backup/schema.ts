@@ -132,7 +132,7 @@ const sectionSchema = z.strictObject({
         )
         .min(1)
         .describe(
-            "Public keys for which backups are encrypted with age (`age-keygen`). Any one of the private keys can restore a backup. Keep one outside the site, together with the stack's passphrase.",
+            "Public keys for which backups are encrypted with age (`age-keygen`). Any one of the private keys can restore a backup. Keep a private key outside the site.",
         ),
     to: backupLocation
         .default("backups")

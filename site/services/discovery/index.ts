@@ -10,7 +10,7 @@ const served = (field: string, value: Port["value"], audience: Audience): Port =
     field,
     value,
     audience,
-    protection: "up to each app",
+    protection: "depends on the app",
 });
 
 export const loadBalancer: CoreService = {

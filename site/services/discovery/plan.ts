@@ -177,7 +177,7 @@ export function planLoadBalancers(context: PlanContext, schedulers: readonly Sch
         {
             verb: "balance",
             user: "haproxy",
-            description: "Keeps HAProxy as Marathon's apps are",
+            description: "Updates HAProxy's configuration from Marathon's apps",
             lowPort: false,
             settings: {
                 everyMs: config.pollSec * 1000,

@@ -61,7 +61,8 @@ const loginAlerts: readonly Alert[] = [
         alert: "LoginIssuerDown",
         severity: "warning",
         expr: "login_issuer_up == 0",
-        summary: "{{ $labels.instance }} cannot use the issuer of logins; tokens and all work go on",
+        summary:
+            "the login proxy on {{ $labels.instance }} cannot use the OpenID Connect issuer; tokens and running work are not affected",
         runbook: "logins",
     },
 ];

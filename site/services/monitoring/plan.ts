@@ -318,7 +318,7 @@ function exporterFiles(site: SiteConfig, plan: ServicesPlan, settings: ExporterF
         ...(Object.fromEntries([...passwords, ...authorities]) as Record<string, ManagedFile>),
         [`/etc/systemd/system/${exporterUnit}`]: managedFile(
             renderTemplate("program.service", {
-                description: "Tells Prometheus how Mesos, ZooKeeper and their schedulers are",
+                description: "Prometheus exporter for Mesos, ZooKeeper and the schedulers",
                 after: "",
                 user,
                 lowPort: false,

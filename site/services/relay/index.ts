@@ -78,7 +78,7 @@ const placeRelays = ({ frameworks }: SiteConfig): Placement[] =>
                     value,
                     audience: "hosts",
                     title: `scheduler of ${principal}`,
-                    protection: "up to the framework",
+                    protection: "depends on the framework",
                 })),
             ],
         ),
