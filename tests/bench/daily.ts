@@ -17,14 +17,16 @@ const STEPS = [
 
 export async function measurePart(): Promise<PartResult> {
     const before = new Lab((await openRelease()).projectDir, 2);
-    const results = await compareLabs(new Lab(projectDir, 1), before, async () => {
+    const now = new Lab(projectDir, 1);
+    const results = await compareLabs(now, before, async () => {
+        await now.change({ "firewall.bareMetal": "open" });
         for (const fields of STEPS) await before.change(fields);
     });
     return {
         goals: results.map(judgeCommand),
         tables: tabulate(results, RELEASE),
         notes: [
-            "Each commit has its own lab, with its own example. Both require TLS; only this commit has a firewall.",
+            `Each commit has its own lab, with its own example. Both require TLS. Neither has the firewall, which ${RELEASE} lacks.`,
             "The greeting includes the preview of `up --yes`.",
         ],
     };

@@ -61,7 +61,10 @@ const withTls = (text, value) => text.replace(/^( +)(zookeeper|masters):$/gm, `$
 /** For the parts that compare with scripts which speak plain HTTP. */
 export const stackTextWithoutTls = () => withTls(stackText(10), false);
 
-/** Today's defaults, as version 1.4 spells them. It has no firewall for bare metal. */
+/** Version 1.4 has no firewall for bare metal, so it is compared with this. */
+const textWithoutFirewall = (syncLimit) => stackText(syncLimit).replace(/firewall: .*/, "firewall: {bareMetal: open}");
+
+/** The same settings, as version 1.4 spells them. */
 const releaseText = (syncLimit) =>
     withTls(stackText(syncLimit), "{mode: required}")
         .replace(/^ +backup: false.*\n/m, "")
@@ -236,6 +239,7 @@ async function plain(kind) {
 const names = {
     ssh: "a shell script per host over SSH",
     ours: "pulumi-mesos",
+    open: "pulumi-mesos without the firewall",
     before: RELEASE,
     ansible: "Ansible, default settings",
     empty: "for comparison: Pulumi with an empty program, no hosts",
@@ -247,6 +251,7 @@ export async function lab() {
     const tools = {
         ssh: () => plain("ssh"),
         ours,
+        open: () => ours(project, textWithoutFirewall),
         before: () => ours(release.project, releaseText),
         ansible: () => plain("ansible"),
     };
@@ -309,7 +314,7 @@ export async function lab() {
         return { what: `${title} against plain SSH`, value: `${value} ×`, goal: `≤ ${goal} ×`, met: value <= goal };
     });
     for (const [what, by] of Object.entries(runs))
-        goals.push(judgeAgainstRelease(what, bestOf(by.ours), bestOf(by.before), "wall"));
+        goals.push(judgeAgainstRelease(what, bestOf(by.open), bestOf(by.before), "wall"));
     return {
         data: { runs, idle },
         tables: [
@@ -324,7 +329,7 @@ export async function lab() {
             `Hosts' CPU is counted until the site is healthy and ${REST_SEC} s more, so it holds what six idle hosts with their services use: ${round(idle, 3)} CPU s a second.`,
             "Ours and the shell script wait for the same health: followers in sync, masters up, agents registered. Ansible does not, so its wall time ends before the site serves.",
             "All three put the same texts, packages and units on the hosts: the defaults, with TLS and the firewall. The script and Ansible get their certificates ready-made.",
-            `${RELEASE} has TLS and separate users too, but no firewall. Ours and the shell script restart ZooKeeper's leader last.`,
+            `${RELEASE} has TLS and separate users too, but no firewall, so it is compared with ours without the firewall. Ours and the shell script restart ZooKeeper's leader last.`,
         ],
     };
 }
