@@ -58,7 +58,9 @@ export function testPullChecks(): void {
                     qa: { command: QA },
                 },
             };
-            Object.assign((site["workloads"] as { builds: object }).builds, { checks: { greeting } });
+            // The private source has made the store's logs private.
+            const readers = [`${THIS_MACHINE}/32`];
+            Object.assign((site["workloads"] as { builds: object }).builds, { checks: { greeting }, readers });
         });
         await pulumi(["config", "set", "--secret", "forge-token", forge.token]);
         expect(await up("--diff")).not.toContain(forge.token);
