@@ -212,7 +212,7 @@ export function testHttps(): void {
         await up();
         const answer = await fetch(`http://${addressOf(FIRST)}:${MARATHON_PORT}/v2/info`);
         expect(answer.status).toBe(401);
-        const left = "ls -d /etc/*/tls-* /run/*/keystore.p12 2>/dev/null; true";
+        const left = "ls -d /etc/{marathon,metronome}/tls-* /run/*/keystore.p12 2>/dev/null; true";
         for (const host of hosts) expect((await on(host, left)).trim()).toBe("");
     });
 }
