@@ -99,11 +99,16 @@ export async function reclaimPaths(
     return [...(isRootForeign ? ["/"] : []), ...foreign.map(({ path }) => path)];
 }
 
-/** Tells workloads that their nodes lack what has happened since the backup. In a rehearsal, they have nothing to act on. */
-export async function markIncomplete(site: RescueSite, stack: Pick<SiteStack, "readSecret">): Promise<void> {
-    if (site.site.rehearsal !== undefined) return;
+/**
+ * Tells workloads that their nodes lack what has happened since the backup. In a rehearsal, they have nothing to act on.
+ *
+ * @returns what the administrator has left to do
+ */
+export async function markIncomplete(site: RescueSite, stack: Pick<SiteStack, "readSecret">): Promise<string[]> {
+    if (site.site.rehearsal !== undefined) return [];
     const { servers, route } = ensembleOf(site);
-    for (const { path, user, secret } of listParts(site.plan, "states")) {
+    const states = listParts(site.plan, "states");
+    for (const { path, user, secret } of states) {
         const password = await stack.readSecret(secret);
         if (password === undefined) continue;
         await withSession(
@@ -112,6 +117,7 @@ export async function markIncomplete(site: RescueSite, stack: Pick<SiteStack, "r
             (session) => ifNodeExists(session.removeNode(`${path}/${COMPLETE_NODE}`)),
         );
     }
+    return states.map(({ afterRestore }) => afterRestore);
 }
 
 /**

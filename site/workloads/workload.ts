@@ -30,7 +30,10 @@ export interface Parts {
     /** Their state in ZooKeeper is protected, backed up and restored. */
     readonly frameworks: readonly SchedulerPlan[];
     /** Nodes in ZooKeeper besides those of its frameworks. After a restore, each lacks its `COMPLETE_NODE`. */
-    readonly states: readonly StatePlan[];
+    readonly states: readonly (StatePlan & {
+        /** A line for the summary of that restore: what the administrator has left to do. */
+        readonly afterRestore: string;
+    })[];
     /** Besides those of its frameworks. */
     readonly pages: readonly ServicePage[];
     /** Tasks that serve metrics for Prometheus at a fixed place. */

@@ -182,8 +182,12 @@ test("one restore rebuilds the site, its results and its builds after all hosts 
     const [results, runs] = [await readResults(), await mustVerb("build", "daily", "--list")];
     await lose(...HOSTS);
     await forgetStack();
-    tell(await mustVerb("restore", "-i", keyFile()));
+    const summary = await mustVerb("restore", "-i", keyFile());
+    tell(summary);
     await expectAppAndJob();
+    expect(summary).toMatch(/^releases: on hold.* --resume`$/m);
+    expect(await mustVerb("build", "daily", "--list")).toContain("all releases are on hold");
+    await mustVerb("build", "daily", "--resume");
     expect([await readResults(), await mustVerb("build", "daily", "--list")]).toEqual([results, runs]);
     await expectHealthy();
 });

@@ -118,11 +118,14 @@ const tokenAlert: Alert = {
     runbook: "secrets",
 };
 
+const AFTER_RESTORE =
+    "releases: on hold, unless the build store kept running. Repeat the decisions made since the backup, then run `pulumi-mesos build RELEASE --resume`";
+
 function listParts(plan: WorkloadsPlan): Partial<Parts> {
     const { builds: store, buildMetrics, deliveries, releaseLedger } = plan;
     return {
         services: deliveries?.members,
-        states: releaseLedger && [releaseLedger.state],
+        states: releaseLedger && [{ ...releaseLedger.state, afterRestore: AFTER_RESTORE }],
         pages: [
             ...(store === undefined ? [] : [{ title: "release builds", url: store.url }]),
             ...Object.entries(deliveries?.urls ?? {}).map(([name, url]) => ({ title: `delivery ${name}`, url })),

@@ -96,7 +96,8 @@ export const startZooKeeper: Phase = (run) => {
                             ? "unchanged"
                             : `access granted to the current passwords: ${paths.join(", ")}`,
                 );
-            if (run.get("plan").parts.get("zookeeper")?.copyId !== undefined) await markIncomplete(site, stack);
+            if (run.get("plan").parts.get("zookeeper")?.copyId !== undefined)
+                for (const line of await markIncomplete(site, stack)) progress.conclude(line);
         },
     };
 };
