@@ -40,6 +40,15 @@ async function adoptHalf(tasks: readonly string[], ids: Readonly<Record<string, 
 const configure = (...args: string[]): Promise<string> =>
     must(process.execPath, ["toolchain/pulumi.mjs", "config", ...args, "--stack", "lab"], { cwd: copyDir() });
 
+/** Dropping both settings in one run would make the servers refuse each other. */
+async function replaceLostAuthority(): Promise<void> {
+    for (const setting of ["adopted-certificates", "former-authorities"]) {
+        await configure("rm", setting);
+        await up();
+    }
+    expect((await authorities()).match(/BEGIN/g)).toHaveLength(1);
+}
+
 export function testAdoptions(): void {
     test("lost while secrets were made anew, with the leader still on the former ones", async () => {
         await marathonPassword();
@@ -50,12 +59,16 @@ export function testAdoptions(): void {
         await adoptHalf(tasks, ids);
     });
 
+    test("a new authority replaces the one that was lost with that state", replaceLostAuthority);
+
     test("lost when all masters have the new ones and refuse the agents, that have the former ones", async () => {
         const [tasks, ids] = [await runningTasks(), await agentIds()];
         changeCommitted((site) => (site["secrets"] = { generation: 4 }));
         await interruptUp(/turn 3 of 3, the leader/, /registry recovered[^\n]*, 0 agents active/);
         await adoptHalf(tasks, ids);
     });
+
+    test("a new authority replaces that lost one too", replaceLostAuthority);
 
     test("lost with the site's own authority: another one takes over in three runs, and nobody is ever shown whom he does not trust", async () => {
         const lost = await authorities();

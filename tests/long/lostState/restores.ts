@@ -35,7 +35,9 @@ export function testRestores(): void {
         /** A copy of the backup, made worse. */
         const worse = (change: (folder: string) => void): string[] => {
             rmSync(at("worse"), { recursive: true, force: true });
-            cpSync(join(kept(), name), join(at("worse"), name), { recursive: true });
+            const programs = readdirSync(kept()).filter((folder) => folder.startsWith("lab-program-"));
+            for (const folder of [name, ...programs])
+                cpSync(join(kept(), folder), join(at("worse"), folder), { recursive: true });
             change(join(at("worse"), name));
             return ["backup", "inspect", "-i", key(), "--from", at("worse"), "--backup", name];
         };
@@ -131,7 +133,7 @@ export function testRestores(): void {
         expect(await agentIds()).toEqual(ids);
     });
 
-    test("Pulumi's state lost: an up is refused, the secrets are read back from the hosts, and nothing restarts", async () => {
+    test("Pulumi's state lost: an up is refused, the secrets are read back from the hosts, and only the new authority restarts services", async () => {
         const [before, were, services] = [await running(), await lives(), await invocations()];
         await forgetStack();
         expect(await refused("restore", "-i", key(), "--backup", firstFile(kept()))).toMatch(
@@ -152,8 +154,11 @@ export function testRestores(): void {
         const told = await succeeds("adopt");
         expect(told).not.toContain("which the next up replaces");
         expect(secretsIn(told, { marathon: before.frameworks["marathon"] ?? "" })).toEqual([]);
-        await up();
         expect(await invocations()).toEqual(services);
+        // The authority was lost with the state, so the servers must trust a new one.
+        expect((await up()).replaceAll(/.*tls-authorities\.pem.*/g, "")).not.toMatch(/unit \S+ restarted/);
+        const now = await invocations();
+        for (const host of QUORUM) expect(now[`${host}/zookeeper`]).toBe(services[`${host}/zookeeper`]);
         expect(await running()).toEqual(before);
         expect(await lives()).toEqual(were);
         await up("--refresh", "--expect-no-changes");
