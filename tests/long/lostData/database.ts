@@ -56,7 +56,7 @@ function declare(stack: string, places: Readonly<Record<string, string>>): void 
 
 async function expectData(host: string, rows: number): Promise<void> {
     expect(await on(host, COUNT_ROWS)).toBe(`${rows}\n`);
-    expect(await on(host, `cat ${PAGES}/index; stat -c '%U %a' ${PAGES}`)).toBe("welcome\nnobody 750\n");
+    expect(await on(host, `cat ${PAGES}/index; stat -c '%U %a' ${PAGES}`)).toBe("welcome\ntask-marathon 750\n");
 }
 
 export function testDatabase(): void {
