@@ -97,6 +97,9 @@ afterAll(() => {
 });
 
 test("only an RPM needs its source for the first backup, which stores the data all the same", async () => {
+    // `up` has saved the programs while their sources were there.
+    expect(listCopies()).toHaveLength(4);
+    for (const name of readdirSync(STORE)) rmSync(join(STORE, name), { recursive: true });
     await registry.stop();
     rmSync(METRONOME);
     const setEnabled = (value: number) =>
