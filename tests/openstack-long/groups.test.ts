@@ -67,7 +67,7 @@ test("the model site's groups, rules and ports fit the stock quotas of two proje
 });
 
 describe("a site with one virtual master and a registered agent", () => {
-    function declareSite({ addressGroups, hostNetworks }: Record<string, unknown>): void {
+    function declareSite({ hostNetworks, ...security }: Record<string, unknown>): void {
         hybrid.declare((site) => {
             site.hosts = {
                 os1: { ...site.hosts["os[1-3]"], dataVolume: undefined },
@@ -76,7 +76,7 @@ describe("a site with one virtual master and a registered agent", () => {
             Object.assign(site.zookeeper, { members: { os1: 1 } });
             Object.assign(site.masters, { members: ["os1"] });
             Object.assign(site, { pools: { metal: { ...site.pools["metal"], hosts: ["hy1"] } } });
-            site.openstack["security"] = { addressGroups };
+            site.openstack["security"] = security;
             Object.assign(site, { firewall: { admins: ["10.77.0.1/32"], hostNetworks } });
         });
     }
