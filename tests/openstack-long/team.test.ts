@@ -124,7 +124,7 @@ test("a client of the web pages reaches nothing else, and a further port admits 
     const { listening, open } = await listReachable("hy2", "mesos1");
     expect(listening).toEqual(expect.arrayContaining([22, 2181, 5050, 8080, 9000, 10000]));
     // The balancer's pages and its health check, but not even an app's service port.
-    expect(open).toEqual([80, 8405]);
+    expect(open).toEqual([80, 443, 8405]);
     expect((await listReachable("hy1", "vm1")).open).toContain(9123);
     expect((await listReachable("hy2", "vm1")).open).toEqual([]);
 });
