@@ -21,8 +21,11 @@ let first: Health;
 let ids: Record<string, string>;
 
 /** When each service has begun, by host: nothing may restart. */
-async function begun(hosts: readonly string[] = [...QUORUM, ...AGENTS]): Promise<Record<string, string>> {
-    const ask = "systemctl show -p Id -p ExecMainStartTimestampMonotonic 'mesos-*.service' 'zookeeper.service'";
+async function begun(
+    hosts: readonly string[] = [...QUORUM, ...AGENTS],
+    units = "'mesos-*.service' zookeeper.service",
+): Promise<Record<string, string>> {
+    const ask = `systemctl show -p Id -p ExecMainStartTimestampMonotonic ${units}`;
     return Object.fromEntries(await Promise.all(hosts.map(async (host) => [host, await on(host, ask)] as const)));
 }
 
@@ -109,13 +112,16 @@ test("a new image generation replaces the machines one by one, and the quorum st
     await hybrid.up("--refresh", "--expect-no-changes");
 });
 
-test("Pulumi's state and one machine are lost: the others are found, nothing restarts, and the next run makes that one", async () => {
+test("Pulumi's state and one machine are lost: the others are found without a restart, and the next run makes that one", async () => {
     const survivors = [...QUORUM, "hy1"];
     const [before, { agents }] = [await begun(survivors), await healthy()];
+    const ensemble = await begun(QUORUM, "zookeeper.service");
     await hybrid.forget();
     await openstack("delete", "lab-two", "server", "vm1");
     expect(await hybrid.rescue("adopt")).toMatch(/vm1-instance is not in the cloud: the next up creates it/);
     expect(await serverIds()).toEqual({ ...ids, vm1: undefined });
+    expect(await begun(survivors)).toEqual(before);
+    // The authority was lost with the state, so Mesos restarts to trust a new one.
     await hybrid.up();
     const { vm1, ...others } = await serverIds();
     expect({ ...others, vm1: ids["vm1"] }).toEqual(ids);
@@ -123,7 +129,7 @@ test("Pulumi's state and one machine are lost: the others are found, nothing res
     expect((await healthy()).agents["hy1"]).toBe(agents["hy1"]);
     await expectNoOrphans(hybrid);
     await hybrid.up("--refresh", "--expect-no-changes");
-    expect(await begun(survivors)).toEqual(before);
+    expect(await begun(QUORUM, "zookeeper.service")).toEqual(ensemble);
 });
 
 test("Pulumi's state is lost, and there is a backup: it is taken, and nothing restarts", async () => {

@@ -112,15 +112,14 @@ test("restore brings back masters, a port and the state, with a volume's data an
     await up("--refresh", "--expect-no-changes");
 });
 
-test("without a backup, adopt finds the program's own resources and the site's, and nothing restarts", async () => {
-    const observe = async () => [
-        await serverIds(),
-        await findStore(),
-        await on("vm1", "systemctl show -p MainPID mesos-agent"),
-    ];
-    const before = await observe();
+test("without a backup, adopt finds the program's own resources and the site's, and no task restarts", async () => {
+    const observe = async () => [await serverIds(), await findStore()];
+    const findAgent = () => on("vm1", "systemctl show -p MainPID mesos-agent");
+    const [before, agent] = [await observe(), await findAgent()];
     await loseState();
     await mesos("adopt");
+    expect(await findAgent()).toBe(agent);
+    // The authority was lost with the state, so the agent restarts in place to trust a new one.
     await up();
     expect(await observe()).toEqual(before);
     await up("--refresh", "--expect-no-changes");
