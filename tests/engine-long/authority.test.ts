@@ -12,6 +12,16 @@ function up(...args: string[]): { text: string; done: string[] } {
     return { text, done: stack.done() };
 }
 
+function expectEveryServiceOnce(done: readonly string[]): void {
+    const schedulers = ["marathon bm1", "marathon bm2", "discovery bm3"].map((service) => `converge ${service}`);
+    const others = [
+        ...["zookeeper", "masters"].flatMap((tier) => ["bm1", "bm2", "bm3"].map((host) => `${tier} ${host}`)),
+        ...["pool/build bm4", "pool/build bm5", "pool/relval bm6"],
+    ].map((service) => `converge ${service}`);
+    expect(done.filter((line) => schedulers.includes(line))).toEqual(schedulers);
+    expect(done.filter((line) => !schedulers.includes(line)).sort()).toEqual(others.sort());
+}
+
 beforeAll(() => {
     stack = new Stack({
         ...siteOf("lab/Pulumi.lab.yaml"),
@@ -35,10 +45,10 @@ test("one authority follows another in three runs; each is foretold, and told to
     expect(text).toContain("another authority signs");
     // What a preview cannot know yet is no fault.
     expect(text).not.toMatch(/error|warning/i);
-    expect(up().done).toEqual(["converge marathon bm1", "converge marathon bm2", "converge discovery bm3"]);
+    expectEveryServiceOnce(up().done);
     stack.setDays(2443);
     expect(stack.preview().text).toContain("the old authority is no longer trusted");
-    expect(up().done).toEqual(["converge marathon bm1", "converge marathon bm2", "converge discovery bm3"]);
+    expectEveryServiceOnce(up().done);
     expect(up("--refresh", "--expect-no-changes").done).toEqual([]);
     expect(stack.pulumi("stack", "output", "-s", "test", "authorities").text.match(/BEGIN/g)).toHaveLength(1);
 });
@@ -50,7 +60,8 @@ test("a certificate whose key may be known to others is replaced when it is name
     const before = keysNow();
     expect(up("--replace", urn ?? "").done).toEqual(["converge marathon bm2"]);
     const left = keysNow().filter((key) => before.includes(key));
-    expect(left).toHaveLength(2);
+    // The authority, six hosts with Mesos, three with ZooKeeper and the other Marathon.
+    expect(left).toHaveLength(11);
 });
 
 test("a protected authority is kept until the stack file lets it go", () => {
