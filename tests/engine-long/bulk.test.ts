@@ -127,7 +127,8 @@ hostTest("script")("a host that is declared after the preview is not created wit
         stack.declare(siteWith(0.14, 101));
         return "y";
     });
-    expect(text).toContain("agent-w101 was not changed, because the preview did not show this change");
+    // Its agent waits for its certificate and for the rules of all hosts.
+    expect(text).toMatch(/(mesos-w101|firewall-\w+) was not changed, because the preview did not show this change/);
     expect(stack.done().join()).not.toContain("w101");
     expect(countMarks()).toBe(0);
 });

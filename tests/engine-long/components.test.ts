@@ -139,8 +139,10 @@ test("a site grows by a new machine, and is renamed only with an alias", () => {
 
     use(`declareSite("zk", 1, ["10.1.0.4", "10.1.0.5"]);`);
     const grown = stack.preview().text;
-    expect(created(grown).sort()).toEqual(["vm-1-w1", "zk:agent-1-w1"]);
-    expect(grown).not.toMatch(/to (update|replace|delete)/);
+    expect(created(grown).sort()).toEqual(["vm-1-w1", "zk:agent-1-w1", "zk:firewall-1-w1", "zk:mesos-1-w1"]);
+    const updated = Array.from(grown.matchAll(/\(update\)$[^]*?\[urn=.*::(.*)\]/gm), ([, name = ""]) => name);
+    expect(updated.filter((name) => !name.startsWith("zk:firewall-"))).toEqual([]);
+    expect(grown).not.toMatch(/to (replace|delete)/);
     expect(stack.tool("report", "--look", "no")).toMatchObject({
         status: 0,
         stdout: expect.stringContaining("1-w1") as string,

@@ -144,7 +144,8 @@ test("a new agent that does not answer is an error, unless it is declared offlin
     stack.declare((site = before));
     stack.done();
     expect(stack.up()).toEqual(succeeded);
-    expect(stack.done()).toEqual([]);
+    // The others no longer admit it.
+    expect(stack.done().sort()).toEqual([1, 2, 3, 4, 5, 6].map((number) => `converge firewall bm${number}`));
     // Three letters also occur by chance in what is encrypted.
     expect(readState().match(/.{0,80}[-"]bm7\b.{0,80}/)).toBeNull();
 });
@@ -188,7 +189,10 @@ describe("a master that is down", () => {
         stack.declare({ ...site, confirm: "lab:outage:zookeeper" });
         const { dangers, rollout } = report();
         expect(dangers).toContainEqual({ kind: "quorum", text: expect.stringContaining("a short outage") as string });
-        expect(rollout[0]).toMatchObject({ tier: "zookeeper", waves: [["bm1", "bm2"]] });
+        expect(rollout.find(({ tier }) => tier !== "firewall")).toMatchObject({
+            tier: "zookeeper",
+            waves: [["bm1", "bm2"]],
+        });
         stack.done();
         expect(stack.up()).toEqual(succeeded);
         const done = stack.done();

@@ -133,7 +133,7 @@ test("a change of everything: dangers first, diffs folded, order with the leader
         names: ["zookeeper-bm3"],
         lines: ["/etc/zookeeper/conf/zoo.cfg has different content"],
     });
-    expect(all.unseen.join("\n")).toContain("agent-bm5: kept as recorded: bm5: refresh: cannot reach it");
+    expect(all.unseen.join("\n")).toContain("agent-bm5, firewall-bm5: kept as recorded: bm5: refresh: cannot reach it");
     expect(page).not.toContain("geheim-und-lang");
     expect(stack.done()).toEqual([]);
 });

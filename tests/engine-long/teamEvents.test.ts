@@ -84,13 +84,14 @@ async function merge(next: Declaration, isRequired = false): Promise<void> {
 
 function afterWrites(count: number): () => boolean {
     const times = new Set<number | undefined>();
-    const bare = AGENTS.filter((host) => !site.wasSetUp(host));
+    const hasAgent = (host: string): boolean => site.readRack(host) !== undefined;
+    const bare = AGENTS.filter((host) => !hasAgent(host));
     const listCrowd = (): string[] => Object.keys(site.readApps()).filter((id) => id.startsWith("many"));
     const crowd = listCrowd();
     return () =>
         listCrowd().some((id) => !crowd.includes(id)) ||
         times.add(site.readStateTime()).size > count ||
-        bare.some((host) => site.wasSetUp(host)) ||
+        bare.some(hasAgent) ||
         (main.fleetFlag !== undefined && site.readFleetFlags().length > 1) ||
         isSick(site.readApps());
 }
