@@ -198,10 +198,16 @@ test("a scheduled job that fails raises an alert, and so does one that cannot st
 
 test("thresholds are the site's: Prometheus alone begins anew, and every rule that there is has fired", async () => {
     const lives = await invocations(HOSTS);
-    declareSite({ diskFreePercent: 100, memoryFreePercent: 100, clockOffsetMs: 1, usedPercent: 0 });
+    declareSite({
+        diskFreePercent: 100,
+        memoryFreePercent: 100,
+        clockOffsetMs: 1,
+        usedPercent: 0,
+        certificateDays: 36_500,
+    });
     await up();
     expect(await invocations(HOSTS)).toEqual(lives);
-    await fires("DiskFilling", "InodesFilling", "MemoryShort", "ClockOff", "ClusterFull");
+    await fires("DiskFilling", "InodesFilling", "MemoryShort", "ClockOff", "ClusterFull", "CertificateExpiring");
     const { groups } = await asked<{ groups: { rules: { name: string }[] }[] }>("rules");
     const all = groups.flatMap(({ rules }) => rules.map(({ name }) => name));
     // tests/processes/site/alertDelivery has a rule that fails.
