@@ -121,6 +121,7 @@ test("a request removes the other with the consent that its preview names", asyn
     expect([refusal.isMerged, findConsent(refusal.text)]).toEqual([false, `lab:forget:${SECOND}`]);
     site["confirm"] = findConsent(refusal.text);
     await merge();
-    expect(await team.startJob(["deploy"]).succeed()).toContain(`1 deleted: agent-${SECOND}`);
+    const deleted = `3 deleted: agent-${SECOND}, firewall-${SECOND}, mesos-${SECOND}`;
+    expect(await team.startJob(["deploy"]).succeed()).toContain(deleted);
     await healthy([THIRD]);
 });
