@@ -39,6 +39,8 @@ const SMALL = { scalars: { cpus: 0.1, mem: 32 } };
 
 type Plan = (offer: Offer) => readonly Operation[] | undefined;
 
+let authorities = "";
+
 class Client {
     public readonly updates: TaskStatus[] = [];
     public readonly masters: string[] = [];
@@ -54,6 +56,7 @@ class Client {
     ) {
         this.scheduler = new Scheduler({
             masters: options.masters,
+            tls: { mode: "required", ca: authorities },
             store: options.store,
             credential: { principal: options.principal ?? PRINCIPAL, secret: options.secret },
             framework: { name: "e2e-scheduler", user: "root", roles: [ROLE], failoverTimeoutSec: 300 },
@@ -125,6 +128,7 @@ const clients: Client[] = [];
 beforeAll(async () => {
     await shareRoot(true);
     secret = (await outputs()).frameworks[PRINCIPAL]?.secret ?? "";
+    ({ authorities } = await outputs());
     session = await ZooKeeperSession.open({ servers: QUORUM.map((host) => `${addressOf(host)}:2181`), digest: DIGEST });
 });
 afterEach(async () => {
