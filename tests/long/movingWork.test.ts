@@ -87,7 +87,7 @@ test("from a live host, the data comes along and its backups go on", async () =>
     expect(await readResults(SECOND)).toEqual(expect.arrayContaining(before));
     expect([await on(SECOND, `cat ${STORE_DIR}/note`), await isActive(FIRST)]).toEqual(["saved\nunsaved\n", false]);
     await waitForJobs(SECOND, before.length + 6);
-    expect(await mustVerb("backup")).not.toContain("apart");
+    expect(await mustVerb("backup")).not.toContain("saved separately");
     await up("--expect-no-changes");
 });
 
