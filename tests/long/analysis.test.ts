@@ -261,7 +261,7 @@ test("the load balancer gets a new certificate without a lost request", async ()
     const before = await read();
     declare((site) => {
         addAnalysis(site);
-        Object.assign(site["certificates"] as object, { days: 30 });
+        site["certificates"] = { days: 30 };
     });
     const statuses: unknown[] = [];
     let isRenewing = true;
