@@ -103,7 +103,9 @@ test("without the relay, Spark logs in with a file, and shows its secret nowhere
         "cat /opt/spark/conf/spark-defaults.conf - >/home/alice/direct.conf",
         listBlocks("properties")[0],
     );
-    const job = startAs(SUBMITTER, "alice", PI_COMMAND.replace(" ", " --properties-file direct.conf "));
+    await on(SUBMITTER, "cat >/home/alice/authorities.pem", (await outputs()).authorities);
+    const withTls = "env LIBPROCESS_SSL_ENABLED=true LIBPROCESS_SSL_CA_FILE=/home/alice/authorities.pem";
+    const job = startAs(SUBMITTER, "alice", `${withTls} ${PI_COMMAND.replace(" ", " --properties-file direct.conf ")}`);
     await eventually(
         "an executor runs",
         () => /TASK_RUNNING/.exec(job.text)?.[0],
@@ -129,7 +131,8 @@ test("a framework without a login gets in only with its role, as its user, and o
         expect(await subscribe(JENKINS_UID, role)).toContain("Not authorized to register");
     expect(await subscribe(NOBODY_UID, "ci")).toContain("403 the user nobody is not in frameworks.jenkins.relay.users");
     expect(await subscribe(0, "ci")).toContain("403 the user root is not in");
-    const elsewhere = { host: SUBMITTER, url: `http://${addressOf(JENKINS)}:505` };
+    // The firewall admits the masters to this port, but no other agent.
+    const elsewhere = { host: QUORUM[0], url: `http://${addressOf(JENKINS)}:505` };
     expect(await subscribe(JENKINS_UID, "ci", elsewhere)).toContain("403 the relay takes calls only from its own host");
     const call = { method: "POST", body: { type: "SUBSCRIBE" } } as const;
     expect((await ask((await leadingMaster()) ?? QUORUM[0], 5050, "/api/v1/scheduler", call)).status).toBe(401);
