@@ -77,7 +77,8 @@ test("one up runs the image with its own command, as the app's user, behind the 
         const outcome = await requests.stop();
         return Object.keys(outcome.failed).length === 0 ? outcome.answers : undefined;
     });
-    expect(Object.keys(answers)).toEqual(["from the image, uid 65534"]);
+    const uid = (await on(PULLING_HOST, "id -u task-marathon")).trim();
+    expect(Object.keys(answers)).toEqual([`from the image, uid ${uid}`]);
     expect(await mustVerb("logs", "/e2e/image")).toContain("starting");
 });
 
