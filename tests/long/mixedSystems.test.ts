@@ -60,7 +60,8 @@ function declareMixed(change: (site: Site) => unknown = () => undefined): void {
         Object.assign(site.hosts[EL10] ?? {}, { distribution: { kind: "package", ...rpm } });
         Object.assign(site, {
             nodejs: releases.node,
-            zookeeper: { ...site.zookeeper, members: { [DEBIAN12]: 1, [DEBIAN13]: 2, [UBUNTU20]: 3 } },
+            // Ubuntu 20.04 has ZooKeeper 3.4, which has no TLS.
+            zookeeper: { ...site.zookeeper, members: { [DEBIAN12]: 1, [DEBIAN13]: 2, [UBUNTU20]: 3 }, tls: false },
             masters: { ...site.masters, members: [DEBIAN12] },
             pools: {
                 debian: {
@@ -193,6 +194,7 @@ test("ZooKeeper from a release archive on EL, and masters on five systems, run a
         for (const name of ["marathon", "metronome", "loadBalancer", "discovery", "monitoring", "apps", "jobs"])
             Reflect.deleteProperty(site, name);
         Object.assign(site.zookeeper, { members: { [EL8]: 1, [EL9]: 2, [EL10]: 3 }, tarball: releases.zookeeper });
+        delete site.zookeeper["tls"];
         site.masters.members = members;
         site.pools["el"]?.hosts.push(EL8);
     });
