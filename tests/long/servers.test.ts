@@ -144,9 +144,9 @@ test("three servers become five, which go on with two lost; then five become thr
     await healthy(AGENTS, five);
     expect(framework.stateOf("lasting")).toBe("TASK_RUNNING");
 
-    // Back: the engine is killed while the two leave.
+    // Back: the engine is killed while the two leave. Their firewalls report a change before that.
     declareSize({ zookeeper: 5, masters: 3, quorum: 3 });
-    await interruptUp(new RegExp(`(${NEW.join("|")}): `));
+    await interruptUp(new RegExp(` deleting .*(${NEW.join("|")}): `));
     await up("--refresh");
     declareSize({ zookeeper: 5, masters: 3, quorum: 2 });
     await up();
