@@ -160,7 +160,7 @@ test("tasks: what runs where, its health, and its use", async () => {
     expect(await mustVerb("tasks")).toMatch(
         new RegExp(`^\\w{8}\\.\\d+ +/e2e/talker +${PINNED} +running, healthy `, "m"),
     );
-    expect(await mustVerb("tasks", "Work Queue", "--all")).toContain("worker small for ");
+    expect(await mustVerb("tasks", "Work Queue", "--all")).toContain("worker 1c-80m-200d-0g for ");
 });
 
 test("logs: of an app, of a pod's containers, and of a service", async () => {
