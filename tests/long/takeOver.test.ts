@@ -8,7 +8,7 @@ import { Framework } from "../e2e/support/framework";
 import { addressOf, AGENTS, on, QUORUM, tryOn, type Unit } from "../e2e/support/hosts";
 import { copyDir, LAB } from "../e2e/support/places";
 import { must } from "../e2e/support/processes";
-import { declare, destroy, failingUp, pulumi, type Site, up } from "../e2e/support/stack";
+import { declare, destroy, failingUp, forgetOutputs, pulumi, type Site, up } from "../e2e/support/stack";
 import { eventually } from "../e2e/support/steps";
 
 const SECRET = "the-secret-of-the-old-framework";
@@ -43,6 +43,8 @@ beforeAll(async () => {
     await startForeignCluster();
     await eventually("a master leads", leadingMaster, { timeoutSec: 120 });
     framework = await Framework.subscribe(SECRET);
+    // That has read the outputs of the destroyed stack, which has none.
+    forgetOutputs();
     for (const host of AGENTS) await framework.launch(`on-${host}`, host, "exec sleep 3600", foreignName(host));
     const { slaves } = JSON.parse((await askLeader("/slaves")).body) as {
         slaves: { hostname: string; id: string }[];
