@@ -4,8 +4,10 @@
  */
 import { parseExport } from "../../clients/pulumiState";
 import { openSsh } from "../../clients/ssh/ssh";
+import { type KeyPair, makeCertificate } from "../../clients/x509/issue";
 import { firstLine } from "../../common/errors";
 import { realMesos } from "../../lab/site";
+import { authorityType } from "../../operations/report/certificates";
 import { type HostConfigInputs, parseHostConfig } from "../../provider/host/config";
 import { Connections } from "../../provider/resources/connections";
 import { hostConfigType } from "../../provider/resources/hostConfig";
@@ -13,6 +15,7 @@ import type { Context } from "../../provider/resources/resource";
 import { createLiveClients } from "../../provider/rollout/liveClients";
 import { hostDependencies } from "../../provider/rollout/tiers";
 import type { Properties } from "../../provider/wire";
+import { agentPaths } from "../../site/plan/paths";
 import { applySample, describeSample, inPlaceSamples, type Sample, samplePool } from "../support/fieldSamples";
 import type { Tree } from "../unit/site/sites";
 import { agentIds } from "../e2e/support/endpoints";
@@ -38,6 +41,7 @@ const dockerContainer = {
 };
 
 let deployed: HostConfigInputs;
+let authority: KeyPair;
 /** With all changes that have succeeded so far. */
 let current: Tree;
 let lastMark = 7_000_000;
@@ -60,7 +64,21 @@ beforeAll(async () => {
     const agent = resources.find(({ id }) => id === `pool/work/${WORKER}`);
     if (agent?.inputs === undefined) throw new Error("the state has no agent");
     deployed = parseHostConfig(agent.inputs);
+    authority = resources.find(({ type }) => type === authorityType)?.outputs as unknown as KeyPair;
 });
+
+/** In an `up`, another resource renews the agent's certificate. This one also names the old address, so that the change can be undone. */
+async function certifyAddress(address: string): Promise<void> {
+    const request = { organisation: "lab", name: WORKER, names: [address, addressOf(WORKER), WORKER], days: 1 };
+    const pair = await makeCertificate(request, authority, Date.now());
+    const files = { ...deployed.files };
+    for (const part of ["certificate", "key"] as const) {
+        const file = files[agentPaths.tls[part]];
+        if (file === undefined) throw new Error(`the agent has no ${part}`);
+        files[agentPaths.tls[part]] = { ...file, content: pair[part] };
+    }
+    deployed = { ...deployed, files };
+}
 
 /** @returns the provider's messages */
 async function update(from: Tree, to: Tree, isPreview: boolean): Promise<string> {
@@ -157,7 +175,9 @@ async function trySample(sample: Sample, effect: Effect): Promise<void> {
     }
 }
 
-const samples = inPlaceSamples.filter(({ field }) => hasDocker || !["containerizers", "packages"].includes(field));
+/** With TLS, the plan sets that flag itself, and refuses it in `flags`. */
+const leftOut = ["flags http_command_executor", ...(hasDocker ? [] : ["containerizers", "packages"])];
+const samples = inPlaceSamples.filter(({ field }) => !leftOut.includes(field));
 
 test.each(samples.map((sample) => [describeSample(sample), sample] as const))(
     "%s: the agent keeps its tasks",
@@ -171,5 +191,6 @@ test.each<Sample>([
 
 test("another address: the agent is drained and gets a new id", async () => {
     await on(WORKER, `ip address replace ${OTHER_ADDRESS}/24 dev host0`);
+    await certifyAddress(OTHER_ADDRESS);
     await trySample({ field: `/hosts ${WORKER} address`, value: OTHER_ADDRESS }, "gets a new id");
 });

@@ -5,12 +5,13 @@ import { parseProgramMark } from "../../../common/programMark";
 import { type HostConfigInputs, parseHostConfig } from "../../../provider/host/config";
 import { decodeProperties } from "../../../provider/wire";
 import { fillSecrets, secretsIn } from "../../../site";
+import { valuesIn } from "../../../site/plan/secrets";
 import { planOf, type Tree } from "../../unit/site/sites";
 import { ROOT } from "./places";
 
 /**
  * Plans the first agent of a site.
- * @param deployed from the state; it supplies the connection and the generated secrets
+ * @param deployed from the state; it supplies the connection, the generated secrets and the certificates
  */
 export function planAgent(site: Tree, deployed: HostConfigInputs): HostConfigInputs {
     const spec = planOf(site).pools[0]?.agents[0];
@@ -19,7 +20,7 @@ export function planAgent(site: Tree, deployed: HostConfigInputs): HostConfigInp
         // Under Jest, the provider does not read the package's programs.
         const program = parseProgramMark(content);
         if (program !== undefined) return readFileSync(join(ROOT, program.path), "utf8");
-        if (secretsIn(content).length === 0) return content;
+        if (secretsIn(content).length + valuesIn(content).length === 0) return content;
         return deployed.files[path]?.content ?? fillSecrets(content, { login: "site:word-of-the-registry" });
     };
     const files = Object.entries(spec.files).map(
