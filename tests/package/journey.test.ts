@@ -1,18 +1,23 @@
 /**
- * The site that `init` writes does its work. With a real Mesos or clusterd in the lab, the journey also runs workers in Docker and opens
- * Mesos' web interface. The jobs record their own starts, and last longer than any grace period for killing a task.
+ * The site that `init` writes does its work, on the defaults until the last steps. With a real Mesos or clusterd in the lab, the journey
+ * also runs workers and apps in Docker and opens Mesos' web interface. The jobs record their own starts, and last longer than any grace
+ * period for killing a task.
  */
 import { readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { mesosDistribution, realMesos } from "../../lab/site";
 import { schedulerSource } from "../../lab/schedulers";
+import { Clients } from "../e2e/support/clients";
+import { ask } from "../e2e/support/endpoints";
 import { addressOf, on, tryOn } from "../e2e/support/hosts";
 import { LAB } from "../e2e/support/places";
+import { defineApp } from "../e2e/support/redundantSite";
 import { eventually, pause, tell } from "../e2e/support/steps";
 import { Browser } from "../support/browser";
 import { HeldJobs, holdJob, RECORDS, type Start } from "./support/heldJobs";
 import { canMakeHosts, makeFolder, root, run } from "./support/installed";
 import { type MesosTask, NewSite, SERVER, WORKERS } from "./support/newSite";
+import { expectSafeDefaults } from "./support/safeDefaults";
 
 /** Longer than the 10 s after which Mesos killed a worker, and than the default of `filling.graceSec`. */
 const HOLD_MS = 25_000;
@@ -20,6 +25,7 @@ const LIFE_SEC = 20;
 /** Two on each agent. */
 const FULL = 4;
 const IMAGE = "journey/worker:1";
+const APP_IMAGE = "journey/python:1";
 const PATIENCE = { timeoutSec: 240, everyMs: 2000 };
 const QUEUE = "workloads.workQueue";
 
@@ -150,6 +156,24 @@ libraries=$(ldd $programs 2>/dev/null | grep -o '/[^ :]*\\.so[^ :]*' | sort -u)
 tar -ch --hard-dereference $programs $libraries 2>/dev/null | docker import - journey/files
 printf 'FROM journey/files\\nENTRYPOINT ["false"]\\nSTOPSIGNAL SIGWINCH\\n' | docker build -q -t ${IMAGE} -`;
 
+const BUILD_APP_IMAGE = `set -e; cd /
+programs="/bin/sh /usr/bin/python3"
+libraries=$(ldd $programs /usr/lib/python3.*/lib-dynload/*.so 2>/dev/null | grep -o '/[^ :]*\\.so[^ :]*' | sort -u)
+tar -ch --hard-dereference $programs $libraries /usr/lib/python3.* 2>/dev/null | docker import - ${APP_IMAGE}`;
+
+/** With an instance on each agent, and without a secret, whose rotation would restart it. */
+function defineDockerApp(name: string): object {
+    const app = defineApp(name, "1") as { env: object };
+    return {
+        ...app,
+        env: { ...app.env, TOKEN: undefined },
+        instances: WORKERS.length,
+        constraints: [["hostname", "UNIQUE"]],
+        upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 },
+        container: { type: "DOCKER", docker: { image: APP_IMAGE } },
+    };
+}
+
 function buildFrameworkOf(release: string): string {
     const folder = makeFolder(release);
     run(root, "sh", "-c", `git archive ${release} | tar -x -C "$0"`, folder);
@@ -190,11 +214,8 @@ function buildFrameworkOf(release: string): string {
         await site.run("check");
         await site.up();
         expect(await site.run("status")).toMatch(/^healthy$/m);
-        // Without TLS, agents use their older executor, which gives a worker less time. Docker's is like that either way.
-        site.edit({ "masters.tls": { mode: "offered" } });
-        await site.up();
-        site.edit({ "masters.tls": false });
-        await site.up();
+        const authorities = await site.run("stack", "output", "authorities");
+        await expectSafeDefaults({ servers: [SERVER], agents: WORKERS, authorities, hasDocker });
     });
 
     describeSharing("plain", {});
@@ -260,33 +281,38 @@ function buildFrameworkOf(release: string): string {
             PATIENCE,
         );
         expect(await jobs.listStarts("build")).toMatchObject([{ hasEnded: true }]);
-        site.edit({ "workloads.builds": undefined, "workloads.validations": undefined });
     });
 
-    // This shows that the test of drains can fail, which matters where the executors are not ours.
-    testWithDocker("the drain fails with the workers of version 1.3", async () => {
-        const program = "/opt/released.js";
-        const dropIn = "/run/systemd/system/mesos-workqueue.service.d/released.conf";
-        const restart = "systemctl daemon-reload && systemctl restart mesos-workqueue";
-        run(root, "scp", "-q", "-F", join(LAB, "ssh_config"), buildFrameworkOf("6d63fc8"), `${SERVER}:${program}`);
-        const config = "/opt/released.json";
-        const settings = JSON.parse(await on(SERVER, "cat /etc/mesos-workqueue/config.json")) as object;
-        // It refuses the settings that are newer.
-        await on(
-            SERVER,
-            `cat >${config}`,
-            JSON.stringify({ ...settings, hostCache: undefined, managersFile: undefined }),
-        );
-        const unit = `[Service]\nExecStart=\nExecStart=/usr/bin/node ${program} ${config}\n`;
-        await on(SERVER, `install -D -m 644 /dev/stdin ${dropIn} && ${restart}`, unit);
-        try {
-            site.edit({ "workloads.productions": { old: { ...production("old"), ownWorkers: false } } });
-            await site.up();
-            await jobs.waitForOpen("old", FULL);
-            expect(await drain("old")).toHaveLength(2);
-        } finally {
-            await on(SERVER, `rm ${dropIn} && ${restart}`);
-        }
+    test("the store's host reboots during a build, which runs once and reaches the users", async () => {
+        // The drain would wait for their jobs.
+        site.edit({ "workloads.productions": undefined });
+        await site.up();
+        const validation = await jobs.listStarts("validation");
+        await jobs.reset();
+        await jobs.release(validation);
+        await on(FIRST, "touch /run/this-boot && push-tag v2");
+        const build = await jobs.waitForOpen("build", 1);
+        const reboot = site.start("reboot", "worker1");
+        // A build beside the store holds up the reboot. One on the other agent must outlast it.
+        const isBesideStore = build.some(({ host }) => host === FIRST);
+        tell(`the build runs ${isBesideStore ? "beside the store" : "on the other agent"}`);
+        if (isBesideStore) {
+            await reboot.says(/waits up to/, PATIENCE.timeoutSec);
+            await pause(HOLD_MS);
+        } else await reboot.ended;
+        const hasRebooted = async (): Promise<boolean> => (await on(FIRST, "ls /run")).search(/^this-boot$/m) < 0;
+        expect(await hasRebooted()).toBe(!isBesideStore);
+        await jobs.release(build);
+        const { code, text } = await reboot.ended;
+        expect([code, text]).toEqual([0, expect.stringContaining("rebooted: worker1")]);
+        expect(await hasRebooted()).toBe(true);
+        const url = `http://${addressOf(FIRST)}:8732/files/tarballs/tagged.lab/latest.tar.gz`;
+        const isDelivered = async (): Promise<true | undefined> =>
+            (await tryOn(SECOND, `curl -sfL ${url} | tar -tz`)).stdout.includes("/reco/v2-1/") || undefined;
+        await eventually("users get v2", isDelivered, PATIENCE);
+        expect(await site.run("build", "tagged", "--list")).toMatch(/reco v2-1 +latest +physics: passed/);
+        expect(await jobs.listStarts("build")).toMatchObject([{ hasEnded: true }]);
+        site.edit({ "workloads.builds": undefined, "workloads.validations": undefined });
     });
 
     testWithDocker("why shows the output of workers that cannot start", async () => {
@@ -342,12 +368,91 @@ function buildFrameworkOf(release: string): string {
                     {},
                     () => `${text}\n${page.log.join("\n")}`,
                 );
-            await shows(/worker small for production-docker/);
+            await shows(/worker 1c-100m-100d-0g for production-docker/);
             expect(text).not.toContain("Failed to connect");
             await page.evaluate('[...document.links].find((link) => link.innerText.trim() === "Sandbox").click()');
             await shows(/stderr[^]*stdout/);
         } finally {
             await browser.close();
+        }
+    });
+
+    testWithDocker("the secrets are rotated while Docker apps serve, and no request or container is lost", async () => {
+        const apps = ["web", "steady"];
+        await Promise.all(WORKERS.map((host) => on(host, BUILD_APP_IMAGE)));
+        for (const name of apps) site.write(`apps/${name}.json`, JSON.stringify(defineDockerApp(name)));
+        site.edit({ loadBalancer: { hosts: ["mesos1"] }, "workloads.productions": undefined });
+        await site.up();
+        const listContainers = async (): Promise<string[]> => {
+            const lists = await Promise.all(
+                WORKERS.map((host) => on(host, `docker ps -q --filter ancestor=${APP_IMAGE}`)),
+            );
+            return lists.flatMap((list) => list.match(/\w+/g) ?? []).sort();
+        };
+        const [containers, former] = [await listContainers(), await site.readLogin()];
+        expect(containers).toHaveLength(apps.length * WORKERS.length);
+        const isServed = async (name: string): Promise<true | undefined> =>
+            (await tryOn(FIRST, `curl -fsm 5 -H 'Host: ${name}.test' http://${addressOf(SERVER)}/`)).code === 0 ||
+            undefined;
+        for (const name of apps) await eventually(`${name} is served`, () => isServed(name));
+        const clients = new Clients(addressOf(SERVER), []);
+        try {
+            site.edit({ secrets: { generation: 2 } });
+            await site.up();
+            // Marathon would now end the tasks that it no longer knows.
+            await pause(HOLD_MS);
+            for (const name of apps) expect(await clients.listServing(name)).toHaveLength(WORKERS.length);
+        } finally {
+            site.forgetLogin();
+            await clients.stop();
+        }
+        expect(clients.attempts).toBeGreaterThan(0);
+        expect([clients.failures, clients.endedStreams]).toEqual([[], []]);
+        expect(await listContainers()).toEqual(containers);
+        const askAs = async (auth: string): Promise<number> => (await ask(SERVER, 5050, "/flags", { auth })).status;
+        expect([await askAs(former), await askAs(await site.readLogin())]).toEqual([401, 200]);
+        await site.run("preview", "--refresh", "--expect-no-changes");
+        for (const name of apps) rmSync(join(site.folder, `apps/${name}.json`));
+    });
+
+    // Agents then use their older executor, which gives a worker less time. Docker's is like that either way.
+    test("without TLS, a drain still lets workers finish their jobs", async () => {
+        site.edit({
+            [`${QUEUE}.container`]: undefined,
+            [`${QUEUE}.volumes`]: undefined,
+            "masters.tls": { mode: "offered" },
+        });
+        await site.up();
+        site.edit({ "masters.tls": false });
+        await site.up();
+        site.edit({ "workloads.productions": { clear: production("clear") } });
+        await site.up();
+        await jobs.waitForOpen("clear", FULL);
+        expect(await drain("clear")).toEqual([]);
+        expect(await jobs.listRepeated("clear")).toEqual([]);
+    });
+
+    // This shows that the test of drains can fail, which matters where the executors are not ours.
+    testWithDocker("the drain fails with the workers of version 1.3", async () => {
+        const program = "/opt/released.js";
+        const dropIn = "/run/systemd/system/mesos-workqueue.service.d/released.conf";
+        const restart = "systemctl daemon-reload && systemctl restart mesos-workqueue";
+        run(root, "scp", "-q", "-F", join(LAB, "ssh_config"), buildFrameworkOf("6d63fc8"), `${SERVER}:${program}`);
+        const config = "/opt/released.json";
+        const settings = JSON.parse(await on(SERVER, "cat /etc/mesos-workqueue/config.json")) as object;
+        // It refuses the settings that are newer.
+        const newer = ["hostCache", "managersFile", "setsDockerUser", "authoritiesFileOnAgents"];
+        const known = Object.entries(settings).filter(([name]) => !newer.includes(name));
+        await on(SERVER, `cat >${config}`, JSON.stringify(Object.fromEntries(known)));
+        const unit = `[Service]\nExecStart=\nExecStart=/usr/bin/node ${program} ${config}\n`;
+        await on(SERVER, `install -D -m 644 /dev/stdin ${dropIn} && ${restart}`, unit);
+        try {
+            site.edit({ "workloads.productions": { old: { ...production("old"), ownWorkers: false } } });
+            await site.up();
+            await jobs.waitForOpen("old", FULL);
+            expect(await drain("old")).toHaveLength(2);
+        } finally {
+            await on(SERVER, `rm ${dropIn} && ${restart}`);
         }
     });
 });

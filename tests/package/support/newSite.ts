@@ -97,6 +97,11 @@ export class NewSite {
         return (this.login ??= await read());
     }
 
+    /** After a rotation of the secrets. */
+    public forgetLogin(): void {
+        this.login = undefined;
+    }
+
     /** Asks the master itself. */
     public async listTasks(): Promise<MesosTask[]> {
         const { body } = await ask(SERVER, 5050, "/tasks?limit=1000", { auth: await this.readLogin() });
