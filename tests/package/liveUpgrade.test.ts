@@ -1,24 +1,27 @@
 /**
  * A site of the last release is upgraded while clients use its app, a production is half done, and people have accepted and withdrawn
- * releases. The tests build on each other.
+ * releases. It then follows the refusals of `up` until it has the safe defaults. The tests of each site build on each other.
  */
 import type { PublishedRun } from "../../clients/releases/types";
 import { addBuilds, placeUpstream, STORE, UPSTREAM } from "../e2e/support/builds";
 import { addressOf, AGENTS, on, QUORUM, tryOn } from "../e2e/support/hosts";
 import { baseSite } from "../e2e/support/stack";
 import { eventually, pause } from "../e2e/support/steps";
-import { awaitHalfDone, expectNoJobRepeated, HELD_PRODUCTION } from "./support/heldProduction";
+import { awaitHalfDone, expectNoJobRepeated, HELD_PRODUCTION, readResults } from "./support/heldProduction";
 import { mesos } from "./support/installed";
 import {
     describeOnHosts,
     expectSettled,
+    expectUnnoticed,
     expectUpgradeUnnoticed,
+    listProcesses,
     SERVED_APPS,
     SERVING,
+    takeSafeStep,
     testLaterChanges,
-    UP,
     useSiteOf,
 } from "./support/releasedSite";
+import { expectSafeDefaults } from "./support/safeDefaults";
 
 const LAST_RELEASE = "c46d03b7";
 const PUBLISHER = QUORUM[1];
@@ -34,7 +37,7 @@ function describeSections(): object {
         { name: "use", kind: "each", command: "test -s {input}; cat $TOP_ROOT/share/top.txt >{output}" },
         { name: "compare", kind: "each", command: "diff -s {reference} {input} >{output}", verdict: true },
     ];
-    const resources = { memMiB: 20, diskMiB: 20 };
+    const resources = { memMiB: 80, diskMiB: 200 };
     const workloads = {
         ...HELD_PRODUCTION.workloads,
         builds: {
@@ -118,43 +121,90 @@ async function decide(site: string): Promise<void> {
     await awaitRejection(3);
 }
 
-describeOnHosts(`a site of ${LAST_RELEASE}`, () => {
-    const site = useSiteOf(LAST_RELEASE, describeSections(), SERVED_APPS, { prepare: placeUpstream, use: decide });
-    let results: string[];
-    let releases: Awaited<ReturnType<typeof listReleases>>;
+async function expectOnlyDownloadsOf(tag: string, work: () => Promise<unknown>): Promise<void> {
+    const downloaded = new Set<string | undefined>();
+    const stop = new AbortController();
+    const download = async (): Promise<void> => {
+        for (; !stop.signal.aborted; await pause(1000)) downloaded.add(await downloadLatest());
+    };
+    await Promise.all([download(), work().finally(() => stop.abort())]);
+    // The delivery's server restarts.
+    expect([...downloaded].filter(Boolean)).toEqual([tag]);
+}
 
-    test("the upgrade fails no request, restarts no task of an app, and hands out no other release", async () => {
-        [results, releases] = [await awaitHalfDone(), await listReleases()];
-        const downloaded = new Set<string | undefined>();
-        const stop = new AbortController();
-        const download = async (): Promise<void> => {
-            for (; !stop.signal.aborted; await pause(1000)) downloaded.add(await downloadLatest());
-        };
-        await Promise.all([download(), expectUpgradeUnnoticed(site).finally(() => stop.abort())]);
-        // The delivery's server restarts once.
-        expect([...downloaded].filter(Boolean)).toEqual(["v2"]);
-    });
+/** With the fields that `up` refuses in the first step to the defaults, and in each later one. */
+const origins = [
+    {
+        origin: "lab",
+        first: ["firewall.bareMetal", "marathon.tls", "masters.tls", "metronome.tls", "pages.tls", "zookeeper.tls"],
+        later: [["masters.tls", "zookeeper.tls"], []],
+    },
+    { origin: "init", first: ["firewall.bareMetal", "masters.tls"], later: [[]] },
+] as const;
 
-    test("every decision stands, and the next tag is compared with the accepted one", async () => {
-        expect(releases.map(({ isLatest, reason }) => [isLatest, reason])).toEqual([
-            [false, undefined],
-            [true, "intended"],
-            [false, "leak"],
-            [false, undefined],
-        ]);
-        expect(await listReleases()).toEqual(releases);
-        await pushTag("v5", "hello");
-        await awaitLatest("v5");
-        const earlier = releases.map((release) => ({ ...release, isLatest: false }));
-        expect((await listReleases()).slice(0, -1)).toEqual(earlier);
-    });
+describeOnHosts.each([...origins])(
+    `a site of ${LAST_RELEASE}, from the file of $origin`,
+    ({ origin, first, later }) => {
+        const steps = { prepare: placeUpstream, use: decide };
+        const site = useSiteOf(LAST_RELEASE, describeSections(), SERVED_APPS, steps, origin);
+        let results: string[];
+        let releases: Awaited<ReturnType<typeof listReleases>>;
 
-    test("the production goes on, and repeats no finished job", async () => {
-        await expectNoJobRepeated(site, results);
-        // It takes the user of builds from Metronome, which has launched them before the upgrade.
-        mesos(site, ...UP);
-        expectSettled(site);
-    });
+        test("the upgrade fails no request, restarts no task of an app, and hands out no other release", async () => {
+            [results, releases] = [await awaitHalfDone(), await listReleases()];
+            await expectOnlyDownloadsOf("v2", () => expectUpgradeUnnoticed(site));
+        });
 
-    testLaterChanges(site);
-});
+        test("every decision stands, and the next tag is compared with the accepted one", async () => {
+            expect(releases.map(({ isLatest, reason }) => [isLatest, reason])).toEqual([
+                [false, undefined],
+                [true, "intended"],
+                [false, "leak"],
+                [false, undefined],
+            ]);
+            expect(await listReleases()).toEqual(releases);
+            await pushTag("v5", "hello");
+            await awaitLatest("v5");
+            const earlier = releases.map((release) => ({ ...release, isLatest: false }));
+            expect((await listReleases()).slice(0, -1)).toEqual(earlier);
+        });
+
+        // This run also takes the user of builds from a Metronome that has launched them before the upgrade.
+        test("the first step to the safe defaults fails no request, and restarts no task of an app", async () => {
+            releases = await listReleases();
+            const before = await listProcesses();
+            const step = async (): Promise<void> => expect(await takeSafeStep(site)).toEqual(first);
+            await expectOnlyDownloadsOf("v5", () => expectUnnoticed("1", step));
+            expect(await listProcesses()).toEqual(before);
+        });
+
+        test("the production goes on, and repeats no finished job", async () => {
+            await expectNoJobRepeated(site, results);
+            expectSettled(site);
+        });
+
+        testLaterChanges(site);
+
+        test("the other steps fail no request, and end with the safe defaults", async () => {
+            results = await readResults();
+            // Agents are drained if they have executors from before TLS.
+            const options = { drains: origin === "lab" };
+            for (const refused of later) {
+                const step = async (): Promise<void> => expect(await takeSafeStep(site)).toEqual(refused);
+                await expectOnlyDownloadsOf("v5", () => expectUnnoticed("2", step, options));
+            }
+            const authorities = mesos(site, "stack", "output", "authorities");
+            await expectSafeDefaults({ servers: QUORUM, agents: AGENTS, authorities });
+        });
+
+        test("all results and decisions are still there, and a new tag is released", async () => {
+            expect(await readResults()).toEqual(results);
+            expect(await eventually("the store answers", () => listReleases().catch(() => undefined), WAIT)).toEqual(
+                releases,
+            );
+            await pushTag("v6", "hello");
+            await awaitLatest("v6");
+            expectSettled(site);
+        });
+    },
+);

@@ -29,7 +29,7 @@ export const HELD_PRODUCTION = {
     },
 };
 
-const readResults = async () =>
+export const readResults = async () =>
     (await on(MANAGERS, "cat /var/lib/mesos-campaign/production-pilot/current/results/*")).trim().split("\n");
 
 /** @returns the results so far */
