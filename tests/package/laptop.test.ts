@@ -124,7 +124,11 @@ const NOW = ["--yes", "--skip-preview", "--suppress-outputs"];
     });
 
     test("ssh.proxyJump", async () => {
-        declare({ proxyJump: `root@${addressOf(BASTION)}` }, 2);
+        const ssh = { proxyJump: `root@${addressOf(BASTION)}` };
+        // The hosts' rules now admit the masters as administrators, in place of the bastion.
+        declare(ssh, 1);
+        expect(mesos("up", ...NOW)).toMatch(/\d+ updated/);
+        declare(ssh, 2);
         expect(mesos("up", ...NOW)).toContain("3 updated");
         await expectReached();
     });
