@@ -110,7 +110,8 @@ async function expectFirstWork(text: string): Promise<void> {
             cwd: site,
             stdio: ["ignore", "pipe", "inherit"],
         });
-        const browser = new Browser();
+        // It does not know the lab's authority.
+        const browser = new Browser(["--ignore-certificate-errors"]);
         try {
             const lines = createInterface({ input: server.stdout })[Symbol.asyncIterator]();
             await lines.next();
