@@ -41,10 +41,14 @@ export async function readPings(master: MasterPages): Promise<Pings> {
 
 type Ask = (path: string) => Promise<MesosResponse>;
 
-/** Needs no credential. @returns the leader's name or address; undefined if the master knows none, "" if its answer names none */
+/**
+ * Needs no credential. A starting master serves its metrics before this page, and answers 404 here meanwhile.
+ *
+ * @returns the leader's name or address; undefined if the master names none
+ */
 export async function askForLeader(ask: Ask): Promise<string | undefined> {
-    const { status, location } = await ask("/redirect");
-    return status === 503 ? undefined : (/^(?:https?:)?\/\/([^/:]+)/.exec(location)?.[1] ?? "");
+    const { location } = await ask("/redirect");
+    return /^(?:https?:)?\/\/([^/:]+)/.exec(location)?.[1];
 }
 
 /**
@@ -64,7 +68,7 @@ export async function readMasterHealth(master: MasterAddress, ask: Ask): Promise
     if (response.status !== 200) {
         // A master that withholds its metrics is not down.
         const leader = [401, 403, 500].includes(response.status) ? await findLeader() : undefined;
-        if (!leader) return undefined;
+        if (leader === undefined) return undefined;
         const elected = leader === master.name || leader === master.address;
         return { elected, recovered: true, activeAgents: 0, rejectsCredential: true };
     }

@@ -58,7 +58,8 @@ const master =
             "/slaves": { slaves },
         };
         const answer = answers[request.url ?? ""];
-        response.writeHead(request.url === "/version" || isOperator ? 200 : 401).end(JSON.stringify(answer ?? {}));
+        if (request.url === "/redirect") response.writeHead(307, { Location: "//m1:5050" }).end();
+        else response.writeHead(request.url === "/version" || isOperator ? 200 : 401).end(JSON.stringify(answer ?? {}));
     };
 
 const slave = (hostname: string, more: object = {}): object => ({

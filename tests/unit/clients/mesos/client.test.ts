@@ -84,6 +84,16 @@ test.each([401, 403, 500])("masters that answer %i still report the leader, but 
     await expect(client.listAgents()).rejects.toThrow(new RegExp(`${problem} .*HTTP ${status}`));
 });
 
+test.each([404, 503])("a master whose /redirect answers %i has not joined the quorum", async (status) => {
+    server = createServer((request, response) => {
+        const isMetrics = request.url === "/metrics/snapshot";
+        response.writeHead(isMetrics ? 200 : status).end(isMetrics ? '{"registrar/log/recovered": 1}' : "");
+    });
+    const starting = { name: "m1", address: "127.0.0.1", port: await listen(server) };
+    const client = new HttpMesosClient([starting], undefined, { route: {} });
+    expect(await client.getHealth(starting)).toMatchObject({ recovered: true, knowsNoLeader: true });
+});
+
 test("other error responses are reported at once, with the master's name", async () => {
     const { client, asked } = master([403]);
     await expect(client.listAgents()).rejects.toThrow("GET_AGENTS on master m1: HTTP 403");
