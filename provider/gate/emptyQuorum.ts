@@ -199,8 +199,9 @@ export function explainOrphanedVolumes(
     ].join("\n  ");
 }
 
-/** Generated secrets and the lines of keys in a text. */
-const findSecrets = (text: string): string[] => text.match(/(?=[A-Za-z]*\d)[A-Za-z0-9]{24,}/g) ?? [];
+/** The generated secrets and the keys in a text. A block of PEM counts only as a whole, because unrelated ones have parts in common. */
+const findSecrets = (text: string): string[] =>
+    text.match(/-----BEGIN [^]*?-----END|(?=[A-Za-z]*\d)[A-Za-z0-9]{24,}/g) ?? [];
 
 /**
  * Whether a host runs the planned service with the stack's secrets or with others. With "none" it does not run the service: something

@@ -1,3 +1,4 @@
+import { makeAuthority } from "../../../clients/x509/issue";
 import { sha256Of } from "../../../programs/service/files";
 import { classifySecrets, EmptyQuorumGate } from "../../../provider/gate/emptyQuorum";
 import type { HostConfigInputs } from "../../../provider/host/config";
@@ -32,6 +33,18 @@ test("a site that runs with other secrets than the stack's has lost its state", 
 test("the stack's secrets are recognised, whatever else has changed in their file", () => {
     expect(classifySecrets(planned, withText(credentials(known)))).toBe("same");
     expect(classifySecrets(planned, withText(credentials(known, ',{"principal":"new","secret":"x"}')))).toBe("same");
+});
+
+test("another key with its certificate is another secret, although their texts have parts in common", async () => {
+    const issue = async (): Promise<string> => {
+        const { key, certificate } = await makeAuthority({ organisation: "lab", name: "lab", days: 1 }, 0);
+        // As in one key of 32.
+        return key.replace(/(BAQQg)./, "$1+") + certificate;
+    };
+    const [own, foreign] = [await issue(), await issue()];
+    const config = { ...planned, files: { ...planned.files, "/etc/credentials": file(own) } };
+    expect(classifySecrets(config, withText(foreign, {}, config))).toBe("different");
+    expect(classifySecrets(config, withText(`${own}\n`, {}, config))).toBe("same");
 });
 
 test.each<[string, Observation]>([
