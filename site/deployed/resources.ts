@@ -143,7 +143,7 @@ export const listRecordedServices = (resources: readonly RecordedResource[]): Re
 
 /** Of the kinds that a large site has thousands of. */
 export const isNumerous = (resource: AnyResource): boolean =>
-    ["mesosAgent", "nodeExporter"].includes(SERVICES.read(resource)?.service.kind ?? "");
+    ["mesosAgent", "nodeExporter", "firewall"].includes(SERVICES.read(resource)?.service.kind ?? "");
 
 export const listFilePaths = (service: Pick<DeployedService, "files">): string[] => Object.keys(service.files ?? {});
 

@@ -26,15 +26,19 @@ export const LARGE_STATE_BYTES = 8 * 2 ** 20;
 
 const digestOf = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 16);
 
-/** Of agents and node exporters, only those with pending changes stay, and one of each tier for the defaults that it was deployed with. */
+/**
+ * Of agents, node exporters and firewalls, only those with pending changes stay, and one of each sort for the defaults that it was deployed
+ * with.
+ */
 function shortenState(text: string): string {
     const state = JSON.parse(text) as { checkpoint: { latest: { resources: readonly RecordedResource[] } } };
-    const tiers = new Set<unknown>();
+    const sorts = new Set<unknown>();
     const isNeeded = (resource: RecordedResource): boolean => {
         if (!isNumerous(resource)) return true;
-        const tier = SERVICES.read(resource)?.rollout.tier;
-        const isFirst = !tiers.has(tier);
-        tiers.add(tier);
+        const { service, rollout } = SERVICES.read(resource) ?? {};
+        const sort = service?.kind === "firewall" ? service.filtersAll : rollout?.tier;
+        const isFirst = !sorts.has(sort);
+        sorts.add(sort);
         return isFirst || findPending(resource.outputs) !== undefined;
     };
     const { latest } = state.checkpoint;

@@ -42,6 +42,16 @@ test("an excerpt lacks only agents that add nothing, and follows the state", () 
     expect(readFileSync(locateExcerpt(), "utf8")).toBe(format([]));
 });
 
+test("an excerpt has one firewall that filters all ports, and one that does not", () => {
+    const firewalls = [false, true, false, true].map((filtersAll, index) => {
+        const resource = service(`h${index}`, "firewall", "firewall");
+        Object.assign(resource.inputs.service, { filtersAll });
+        return resource;
+    });
+    writeState(format(firewalls));
+    expect(readFileSync(locateExcerpt(), "utf8")).toBe(format(firewalls.slice(0, 2)));
+});
+
 test("a query asks for the excerpt, and keeps the environment that names its backend", async () => {
     const start = jest.fn().mockResolvedValue({ code: 0, stdout: Buffer.alloc(0), stderr: "" });
     await new ExcerptStack({ folder, stack: "big" }, {}, start).runCommand(["stack", "export"]);
