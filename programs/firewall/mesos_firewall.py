@@ -1,9 +1,9 @@
-"""Loads a site's rules into nftables, in one transaction with what only the host can add to their sets:
+"""Loads a site's rules into nftables, in one transaction with what only the host can add to them:
 
 - the addresses of DNS names, and the ids of users, which the rules name in comments: `# look up NAME`. nft would
   refuse all rules because of one name that is unknown or has two addresses;
-- for a day, the hosts that have left a set with timeouts. Pulumi changes the rules first, and drains and removes a
-  host last.
+- for a day, the hosts that have left a set with timeouts, and the ports that the rules no longer name. Pulumi changes
+  the rules first, and drains and removes a service last.
 
 Usage: mesos_firewall.py RULES RECORD
 """
@@ -20,10 +20,11 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Dict, List, Optional, Set
 
-FORMER_HOST_SEC = 24 * 3600
+FORMER_SEC = 24 * 3600
 MAX_LOOKUPS = 32
+PORT_RULE = r"^ +((?:\w+ dport|meta l4proto \w+ ct original) .+) (?:jump|goto) (\w+)$"
 
-# By address: when its admission ends, in seconds since 1970; None for a present member.
+# By address or rule: when it ends, in seconds since 1970; None for a present one.
 Members = Dict[str, Optional[int]]
 
 
@@ -58,7 +59,7 @@ def list_declared(body: str) -> Set[str]:
 
 
 def update_members(present: Set[str], before: Members, now: int) -> Members:
-    ends = {address: now + FORMER_HOST_SEC if end is None else end for address, end in before.items()}
+    ends = {address: now + FORMER_SEC if end is None else end for address, end in before.items()}
     members: Members = {address: end for address, end in ends.items() if end > now}
     members.update(dict.fromkeys(present))
     return members
@@ -86,6 +87,43 @@ def list_additions(rules: str, record: Dict[str, Any], now: int) -> Dict[str, Li
     return additions
 
 
+def list_port_rules(rules: str) -> Set[str]:
+    """The rules for each port, as they must be when its audience's chain is gone: for its networks and all hosts."""
+    chains = dict(re.findall(r"^    chain (from_\w+) \{$(.*?)^    \}$", rules, re.M | re.S))
+    found = set()
+    for ports, chain in re.findall(PORT_RULE, rules, re.M):
+        if chain == "refuse":
+            found |= {f"{ports} jump from_hosts", f"{ports} goto refuse"}
+        else:
+            admissions = re.findall(r"^ +((?:ip saddr \{.*\} )?accept)$", chains[chain], re.M)
+            found |= {f"{ports} {admission}" for admission in admissions}
+    return found
+
+
+def keep_former_ports(table: str, rules: str, record: Dict[str, Any], now: int) -> List[str]:
+    """Commands that append rules, which therefore apply to no port that is still declared. Updates the record."""
+    is_filtered = "chain from_hosts {" in rules
+    record["ports"] = update_members(list_port_rules(rules), record.get("ports", {}), now) if is_filtered else {}
+    former = {rule: end for rule, end in record["ports"].items() if end}
+    commands = []
+    if any(rule.startswith("meta") for rule in former) and "chain published {" not in rules:
+        commands += [
+            f"add chain {table} published",
+            f"add chain {table} forward {{ type filter hook forward priority 0; }}",
+            f"add rule {table} forward ct state new ct status dnat jump published",
+        ]
+    # A rule cannot time out, but the elements of a set can.
+    for end in set(former.values()):
+        commands += [
+            f"add set {table} until_{end} {{ type inet_proto; flags timeout; }}",
+            f"add element {table} until_{end} {{ tcp timeout {end - now}s, udp timeout {end - now}s }}",
+        ]
+    for rule in sorted(former, key=lambda rule: rule.endswith("refuse")):
+        chain = "published" if rule.startswith("meta") else "input"
+        commands.append(f"add rule {table} {chain} meta l4proto @until_{former[rule]} {rule}")
+    return commands
+
+
 def read_record(path: str) -> Dict[str, Any]:
     try:
         with open(path, encoding="utf-8") as file:
@@ -110,9 +148,13 @@ def main(rules_file: str, record_file: str) -> None:
         rules = file.read()
     record = read_record(record_file)
     table = re.findall(r"^table (.+) \{$", rules, re.M)[0]
-    for name, elements in list_additions(rules, record, int(time.time())).items():
-        if elements:
-            rules += f"add element {table} {name} {{ {', '.join(elements)} }}\n"
+    now = int(time.time())
+    additions = [
+        f"add element {table} {name} {{ {', '.join(elements)} }}"
+        for name, elements in list_additions(rules, record, now).items()
+        if elements
+    ]
+    rules += "".join(f"{command}\n" for command in additions + keep_former_ports(table, rules, record, now))
     if subprocess.run(["/usr/sbin/nft", "-f", "-"], input=rules.encode(), check=False).returncode != 0:
         sys.exit(
             "nftables refuses the rules. If this kernel lacks it, set `firewall.bareMetal: open`, "

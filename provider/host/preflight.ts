@@ -81,7 +81,9 @@ const checkMounts = ({ volume }: HostConfigInputs, { missingMounts = [] }: Obser
 
 /** All reasons why this host must not be changed. */
 export function findPreflightFaults(config: HostConfigInputs, seen: Observation): string[] {
-    const space = Object.entries(config.preflight.freeMiB).flatMap(([path, needed]) => {
+    // A firewall checks the space for the services that follow it. Later, a full disk must not keep the other hosts' rules from changing.
+    const isLoaded = config.service.kind === "firewall" && Object.values(seen.units).some(({ active }) => active);
+    const space = Object.entries(isLoaded ? {} : config.preflight.freeMiB).flatMap(([path, needed]) => {
         const free = seen.freeMiB[path] ?? 0;
         return free >= needed
             ? []

@@ -19,7 +19,7 @@ import { type Host, listGateways } from "./hosts";
 import { makeHostSpec, type ServiceSpec } from "./makeHostSpec";
 import { listGroupedHosts } from "./openstack";
 import type { GroupedHost } from "./securityGroups";
-import type { HostSpec, ManagedFile, ManagedUser } from "./types";
+import type { HostSpec, ManagedFile, ManagedUser, Preflight } from "./types";
 
 const LOADER = "/usr/local/lib/pulumi-mesos/mesos_firewall.py";
 /** A change interrupts nothing. */
@@ -78,6 +78,12 @@ function planUnits(cluster: string, table: string, rules: ManagedFile, before: r
     }
     return { files, units } satisfies Partial<ServiceSpec>;
 }
+
+/** The rules are the first change of a new host, so they check whether its system and disks suit the services that follow. */
+const joinConditions = (services: readonly HostSpec[]): Partial<Preflight> => ({
+    unsupported: Object.fromEntries(services.flatMap(({ preflight }) => Object.entries(preflight.unsupported ?? {}))),
+    freeMiB: Object.fromEntries(services.flatMap(({ preflight }) => Object.entries(preflight.freeMiB))),
+});
 
 /** The rules of one site. */
 class Firewalls {
@@ -181,19 +187,21 @@ class Firewalls {
             const [rows, users] = [this.rows.get(member.name) ?? [], this.listGuardUsers(member, own)];
             if (host === undefined || (rows.length === 0 && users === undefined)) return [];
             const guard = users && this.planGuard(host, users);
-            const text = this.getText({ sshPort: host.connection.port ?? 22, rows, guard });
+            const filtersAll = isFiltered(site, host);
+            const text = this.getText({ sshPort: host.connection.port ?? 22, rows, guard, filtersAll });
             const before = own.flatMap(({ units }) => Object.keys(units)).filter((unit) => unit.endsWith(".service"));
             // The rules do not wait for a data volume.
             return makeHostSpec(
                 { ...host, vm: undefined, nodejs: undefined },
                 {
                     rollout: ROLLOUT,
+                    preflight: filtersAll ? joinConditions(own) : undefined,
                     packages: [{ name: "nftables" }],
                     users,
                     directories: { "/etc/pulumi-mesos": managedDirectory() },
                     ...planUnits(site.cluster, this.rules.table, text, before, this.hasNames),
                     // Its hosts do not depend on each other.
-                    service: { kind: "firewall", members: [], filtersAll: isFiltered(site, host) },
+                    service: { kind: "firewall", members: [], filtersAll },
                 },
             );
         });

@@ -30,6 +30,8 @@ export interface HostRules {
     readonly sshPort: number;
     readonly rows: readonly Row[];
     readonly guard: Guard | undefined;
+    /** Otherwise only the ports that exclude tasks are filtered. */
+    readonly filtersAll: boolean;
 }
 
 export interface SiteRules {
@@ -103,11 +105,14 @@ function listDecisions(rows: readonly Row[], isNobody: (audience: string) => boo
     return [...admissions, ...decide(rows, "goto refuse")];
 }
 
-export function renderRules(site: SiteRules, { sshPort, rows, guard }: HostRules): string {
+export function renderRules(site: SiteRules, { sshPort, rows, guard, filtersAll }: HostRules): string {
     const isNobody = (audience: string): boolean => (site.audiences[audience] ?? []).length === 0;
     const audiences = [...groupBy(rows, ({ audience }) => audience)].flatMap(([name, [{ excludesTasks }]]) =>
         isNobody(name) ? [] : [planAudience(site, name, excludesTasks)],
     );
+    // programs/firewall admits them to the ports of a service that is being removed.
+    if (filtersAll && !audiences.some(({ name }) => name === "hosts"))
+        audiences.push(planAudience(site, "hosts", false));
     const servers = site.hosts.filter(({ name }) => site.guardedHosts.includes(name)).flatMap(listAddresses);
     const guardValues = guard && {
         ports: formatRanges(guard.ranges),

@@ -11,7 +11,7 @@ export interface ServiceSpec extends Pick<HostSpec, "packages" | "files" | "unit
     /** `maxUnavailable` is 1 by default. */
     readonly rollout: Pick<Rollout, "tier" | "healthTimeoutSec"> & Partial<Rollout>;
     /** By default, neither free space nor a cgroup version is required. */
-    readonly preflight?: Partial<Preflight>;
+    readonly preflight?: Partial<Preflight> | undefined;
     readonly artifacts?: HostSpec["artifacts"];
     readonly users?: HostSpec["users"];
     readonly directories?: HostSpec["directories"];

@@ -2,6 +2,7 @@ import type { Observation } from "../../../provider/host/inspect";
 import { findPreflightFaults, findPreflightWarnings } from "../../../provider/host/preflight";
 import { mesosInstall } from "../../../site/plan/distribution";
 import { agentService, hostConfig, observation, zookeeperService } from "../../fakes/host";
+import { changed, planOf } from "../site/sites";
 
 const configWith = (preflight: object = {}, changes: object = {}) =>
     hostConfig("m1", zookeeperService, { preflight: { freeMiB: {}, cgroup: "any", ...preflight }, ...changes });
@@ -18,6 +19,18 @@ test("EL 7 only gets a warning while no package must be installed", () => {
     const seen = observation(config, system("centos", "7", "dnf"));
     expect(findPreflightFaults(config, seen)).toEqual([]);
     expect(findPreflightWarnings(config, seen)).toEqual([expect.stringContaining("not one of the known systems")]);
+});
+
+test("a new host's firewall checks the system and the space for its agent, but a full disk stops no later change of rules", () => {
+    const { service, preflight, units } = planOf(changed({})).firewalls.find(({ host }) => host === "bm4");
+    const config = hostConfig("bm4", service, { preflight, units });
+    const full = { freeMiB: { "/var/lib/mesos/agent": 0 } };
+    expect(findPreflightFaults(config, observation(config, full))).toEqual([]);
+    const blank = { ...full, ...system("almalinux", "9", "dnf", ["rhel"]), units: {} };
+    expect(findPreflightFaults(config, observation(config, blank))).toEqual([
+        expect.stringContaining("its distribution of Mesos is a Debian package"),
+        expect.stringContaining("/var/lib/mesos/agent has 0 MiB free"),
+    ]);
 });
 
 test("all faults are reported together, each with its fix", () => {

@@ -53,7 +53,8 @@ test("existing masters, Marathon and load balancers are admitted like the site's
     const rules = textOf(firewalls, RULES);
     expect(/chain from_hostsAndClients {[^{]*{ (.*) }/.exec(rules)?.[1]).toBe("10.1.0.1/32, 10.1.0.8/32, 10.1.0.16/32");
     expect(/chain from_agentClients {[^{]*{ (.*) }/.exec(rules)?.[1]).toBe("10.1.0.1/32");
-    expect(rules.match(/# look up m2.example.org/g)).toHaveLength(2);
+    const sets = [...rules.matchAll(/set (\w+) {[^}]*# look up m2.example.org/g)].map(([, name]) => name);
+    expect(sets.sort()).toEqual(["agentClients", "hosts", "hostsAndClients"]);
 });
 
 test("check says who reaches a site that names no network", () => {

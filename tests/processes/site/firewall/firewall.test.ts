@@ -1,6 +1,7 @@
 /** The planned rules in the real nftables, between a master, an agent with a container, and everybody else. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { buildSync } from "esbuild";
 import { hasSshd } from "../../../support/sshd";
 import { changed, planOf, type Tree } from "../../../unit/site/sites";
@@ -191,6 +192,42 @@ function planRules(host: string, changes: Tree = {}): string {
         );
         master.loadRules(smaller);
         expect(scanMaster(OTHER_AGENT)).toEqual([APPS, ...ALWAYS]);
+    });
+
+    test("the ports of a service that leaves its host stay closed to strangers, and open to those who need them, for a day", async () => {
+        const listPorts = (source: string) => [scanMaster(source), scanAgent(source)];
+        deploy({ firewall: NETWORKS });
+        const outsiders = [STRANGER, BROWSER, CLIENT, ADMIN];
+        const before = outsiders.map(listPorts);
+        const moved = {
+            firewall: NETWORKS,
+            "zookeeper members": { bm2: 2 },
+            "masters members": ["bm2"],
+            "metronome members": ["bm2"],
+            "loadBalancer hosts": ["bm2"],
+            "discovery hosts": ["bm4"],
+            "pools work hosts": ["bm5"],
+        };
+        deploy(moved);
+        deploy(moved);
+        expect(outsiders.map(listPorts)).toEqual(before);
+        expect(scan(outside, STRANGER, AGENT, [31_000, PUBLISHED], "/udp")).toEqual([]);
+        expect(scanMaster(OTHER_AGENT)).toEqual(expect.arrayContaining([2181, 2888, 5050]));
+        expect(scanAgent(OTHER_AGENT)).toEqual(expect.arrayContaining([5051, 31_000, PUBLISHED]));
+
+        const soon = String(Math.floor(Date.now() / 1000) + 5);
+        writeFileSync(master.recordFile, readFileSync(master.recordFile, "utf8").replace(/\d{10}/g, soon));
+        master.loadRules(planRules("bm1", moved));
+        await sleep(5500);
+        expect(scan(outside, STRANGER, MASTER, [2181, 5050, 8080])).toEqual([2181, 5050]);
+    });
+
+    test("a public port stays public while its service leaves, and `bareMetal: open` opens all ports at once", () => {
+        deploy();
+        deploy({ "loadBalancer hosts": ["bm2"] });
+        expect(scanMaster(STRANGER)).toEqual([APPS, ...ALWAYS]);
+        master.loadRules(planRules("bm1", { "firewall bareMetal": "open" }));
+        expect(scanMaster(STRANGER)).toEqual(MASTER_PORTS.filter((port) => port !== METRONOME && port !== 9942));
     });
 
     test("a host with a DNS name is admitted at all its addresses, also while DNS fails", () => {
