@@ -32,6 +32,8 @@ export function locateTestLab(env = process.env, lane = 0) {
         PULUMI_MESOS_LAB_PREFIX: undefined,
         PULUMI_MESOS_E2E_SITE: site,
         PULUMI_MESOS_STATE: join(folder, "state"),
+        // For the backup keys that `init` writes.
+        XDG_CONFIG_HOME: join(folder, "config"),
         // These could lead to a backend that has the user's own stack "lab".
         PULUMI_HOME: join(folder, "state", "pulumi-home"),
         PULUMI_BACKEND_URL: undefined,

@@ -64,7 +64,7 @@ export async function schedulerArchive(kind: "marathon" | "metronome"): Promise<
 export const publishZooKeeper = (): Promise<Release> =>
     publish("zookeeper-lab", "lib", (dir) => {
         const jars =
-            "zookeeper zookeeper-jute slf4j-api slf4j-simple metrics-core snappy-java commons-io commons-cli netty-all netty-handler netty-transport netty-common netty-buffer";
+            "zookeeper zookeeper-jute slf4j-api slf4j-simple metrics-core snappy-java commons-io commons-cli netty-all netty-codec netty-handler netty-transport netty-common netty-buffer";
         const pack = `tar -C /usr/share/java -ch ${jars.replace(/\S+/g, "$&.jar")}`;
         return must("sh", [
             "-c",
