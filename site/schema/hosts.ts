@@ -51,11 +51,9 @@ const hostFields = {
             z.string().min(1),
             z.array(z.string().min(1)).min(1),
             z.record(
-                z
-                    .string()
-                    .regex(/^\d+$/, {
-                        error: "must be the number of the first host that this list of zones applies to",
-                    }),
+                z.string().regex(/^\d+$/, {
+                    error: "must be the number of the first host that this list of zones applies to",
+                }),
                 z.array(z.string().min(1)).min(1),
             ),
         ])

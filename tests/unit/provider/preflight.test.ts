@@ -22,7 +22,9 @@ test("EL 7 only gets a warning while no package must be installed", () => {
 });
 
 test("a new host's firewall checks the system and the space for its agent, but a full disk stops no later change of rules", () => {
-    const { service, preflight, units } = planOf(changed({})).firewalls.find(({ host }) => host === "bm4");
+    const spec = planOf(changed({})).firewalls?.find(({ host }) => host === "bm4");
+    if (spec === undefined) throw new Error("bm4 has no firewall");
+    const { service, preflight, units } = spec;
     const config = hostConfig("bm4", service, { preflight, units });
     const full = { freeMiB: { "/var/lib/mesos/agent": 0 } };
     expect(findPreflightFaults(config, observation(config, full))).toEqual([]);

@@ -43,11 +43,10 @@ test("an excerpt lacks only agents that add nothing, and follows the state", () 
 });
 
 test("an excerpt has one firewall that filters all ports, and one that does not", () => {
-    const firewalls = [false, true, false, true].map((filtersAll, index) => {
-        const resource = service(`h${index}`, "firewall", "firewall");
-        Object.assign(resource.inputs.service, { filtersAll });
-        return resource;
-    });
+    const firewalls = [false, true, false, true].map((filtersAll, index) => ({
+        ...service(`h${index}`, "firewall", "firewall"),
+        inputs: serviceInputs({ service: { kind: "firewall", filtersAll }, rollout: { tier: "firewall" } }),
+    }));
     writeState(format(firewalls));
     expect(readFileSync(locateExcerpt(), "utf8")).toBe(format(firewalls.slice(0, 2)));
 });
