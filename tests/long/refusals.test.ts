@@ -13,7 +13,7 @@ function withHost(site: Site, name: string, pool: string, more: Record<string, u
     site.pools[pool]?.hosts.push(name);
 }
 
-/** Without a preview, the hosts' rules change before a quorum's change is refused. */
+/** The rules of the running hosts follow the declaration first, before a new host or a quorum's change is refused. */
 const fingerprintWithoutRules = async (host: string): Promise<string> =>
     (await fingerprint(host)).replace(/^.*firewall.*\n/gm, "");
 
@@ -71,7 +71,8 @@ test("a full disk and a system that is not supported are found before anything i
     // One by one: hosts are made under a lock.
     await lab("add", "bm8", "--disk", "300M");
     await lab("add", "bm9", "--os", "alma9");
-    await untouched(["bm8", "bm9", ...HOSTS], async () => {
+    const read = (host: string) => (HOSTS.includes(host) ? fingerprintWithoutRules(host) : fingerprint(host));
+    const addHosts = async () => {
         // After the first listing: on a full disk, overlayfs cannot open directories that it has not seen yet.
         await lab("fill-disk", "bm8");
         declare((site) => withHost(site, "bm8", "build"));
@@ -84,7 +85,8 @@ test("a full disk and a system that is not supported are found before anything i
         expect(await failingUp()).toMatch(
             /bm9: preflight: the host runs AlmaLinux 9\.4 .*: its distribution of Mesos is a Debian package/,
         );
-    });
+    };
+    await untouched(["bm8", "bm9", ...HOSTS], addHosts, HOSTS, read);
 });
 
 describe("a declaration that would cost the quorum", () => {
