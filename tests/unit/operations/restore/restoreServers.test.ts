@@ -179,6 +179,7 @@ beforeEach(() => {
     jest.mocked(installCopy).mockImplementation(({ host }, archive, { id, replace }) =>
         steps.take(`${replace ? "replace" : "install"} ${String(archive)} of ${id} on ${host}`),
     );
+    jest.mocked(markIncomplete).mockResolvedValue([]);
     jest.mocked(reclaimPaths).mockImplementation(() => steps.take("reclaim paths", []));
     jest.mocked(forgetMasters).mockImplementation(() => steps.take("forget masters"));
     jest.mocked(removeLostAgents).mockImplementation((_, hosts) =>
@@ -246,12 +247,13 @@ test.each([undefined, "east"])(
     },
 );
 
-test("only a ZooKeeper from a backup is marked as incomplete", async () => {
-    jest.mocked(markIncomplete).mockClear();
+test("only a ZooKeeper from a backup is marked as incomplete, and the summary says what is left to do", async () => {
+    jest.mocked(markIncomplete).mockClear().mockResolvedValueOnce(["releases: on hold"]);
     await restore({ zookeeper: stopped });
     expect(markIncomplete).not.toHaveBeenCalled();
     await restore({ zookeeper: resumed, isHeld: true });
     expect(markIncomplete).toHaveBeenCalledTimes(1);
+    expect(progress.results).toContain("releases: on hold");
 });
 
 test.each<[string, Course, string[]]>([
