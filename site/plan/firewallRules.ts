@@ -110,7 +110,7 @@ export function renderRules(site: SiteRules, { sshPort, rows, guard, filtersAll 
     const audiences = [...groupBy(rows, ({ audience }) => audience)].flatMap(([name, [{ excludesTasks }]]) =>
         isNobody(name) ? [] : [planAudience(site, name, excludesTasks)],
     );
-    // programs/firewall admits them to the ports of a service that is being removed.
+    // programs/firewall admits the site's hosts to the ports of a service that is being removed.
     if (filtersAll && !audiences.some(({ name }) => name === "hosts"))
         audiences.push(planAudience(site, "hosts", false));
     const servers = site.hosts.filter(({ name }) => site.guardedHosts.includes(name)).flatMap(listAddresses);
