@@ -1,15 +1,13 @@
 /** Server groups. Their policy is a string for the plugin, but a list in the npm package and in older states. */
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
-import { SERVER_GROUPS } from "../../site/deployed/resources";
+import { listOutdatedServerGroups } from "../../site/deployed/resources";
 import { readOwnResources } from "../shared/ownState";
 
 /** The published plugin plans an update for a recorded list, which then fails. A program cannot tell which plugin it has. */
 export function warnOfRecordedLists(): void {
     const resources = readOwnResources();
-    const names = SERVER_GROUPS.list(resources instanceof Error ? [] : resources)
-        .filter(({ outputs }) => Array.isArray(outputs.policies))
-        .map(({ outputs }) => outputs.name);
+    const names = listOutdatedServerGroups(resources instanceof Error ? [] : resources);
     if (names.length > 0)
         void pulumi.log.warn(
             `the state has server groups in an older form, on which \`up\` fails with Pulumi's published OpenStack plugin: ${names.join(", ")}\n` +

@@ -39,11 +39,17 @@ export function listDeployedHosts(
     specs: readonly HostSpec[],
 ): DeployedHost[] {
     const planned = new Map(specs.map((spec) => [spec.host, spec]));
-    const configs = resources
+    const recorded = resources
         .filter(({ type, outputs }) => type === "mesos:index:HostConfig" && findPending(outputs)?.isNew !== true)
         .map(({ inputs = {}, outputs }) => parseHostConfig(findPending(outputs)?.applied ?? inputs))
-        .filter((config) => config.cluster === cluster)
-        .map((config) => ({ ...config, offline: (planned.get(config.host) ?? config).offline }));
+        .filter((config) => config.cluster === cluster);
+    // States of earlier versions name Marathon only with the agents.
+    const marathon = recorded.find((config) => config.marathon)?.marathon;
+    const configs = recorded.map((config) => ({
+        ...config,
+        marathon: config.marathon ?? marathon,
+        offline: (planned.get(config.host) ?? config).offline,
+    }));
     const byHost = groupBy(useLocalKeyFiles(configs, planned), ({ host }) => host);
     return Array.from(byHost, ([name, services]) => ({ name, services })).sort((a, b) => compareNames(a.name, b.name));
 }

@@ -64,11 +64,8 @@ export class Rebooter {
         const log = (line: string): void => this.log(host, `${titleInSentence(service.kind)}: ${line}`);
         const seen = await inspectHost(this.dependencies.ssh, config, "preflight");
         const change = { drift: ["the host reboots"], restarts: true, isNew: false, role: "serving" as const };
-        // States of earlier versions name Marathon only with the agents.
-        const marathon =
-            config.marathon ?? this.site.flatMap(({ services }) => services).find((other) => other.marathon)?.marathon;
         // The state's `leaving` is that of the last `up`, which has removed those members.
-        const present = { ...config, marathon, leaving: undefined };
+        const present = { ...config, leaving: undefined };
         return { host, config: present, before: config, seen, ...change, info: log, warn: log };
     }
 

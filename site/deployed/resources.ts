@@ -273,11 +273,17 @@ export const SECURITY_RULES = createReader(
     { remoteIpPrefix: text, protocol: text, portRangeMin: port, portRangeMax: port },
     {},
 );
-export const SERVER_GROUPS = createReader(
+const SERVER_GROUPS = createReader(
     /^openstack:compute\/serverGroup:ServerGroup$/,
     {},
     { name: text, policies: z.unknown().optional() },
 );
+
+/** The names of those whose policy is recorded as a list, as older plugins did. Today's plugin has a string. */
+export const listOutdatedServerGroups = (resources: readonly RecordedResource[]): string[] =>
+    SERVER_GROUPS.list(resources).flatMap(({ outputs }) =>
+        Array.isArray(outputs.policies) ? [outputs.name ?? ""] : [],
+    );
 
 /** The components of a program's virtual machines. */
 export const HOST_COMPONENTS = createReader(/^pulumi-mesos:/, {}, { assignedAddress: text });
