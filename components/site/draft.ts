@@ -11,12 +11,10 @@ import { agentPrincipal, operatorPrincipal, principalSecret } from "../../site/p
 import type { SiteDeclaration } from "../../site/schema";
 import { createAgents } from "../mesos/agents";
 import { createMasters } from "../mesos/masters";
-import { createMonitors } from "../monitoring/monitors";
 import { completeCloud } from "../openstack/programCloud";
 import type { DeclaredHost } from "../shared/host";
 import { createScheduler } from "../shared/schedulerService";
 import { createScope, enterScope, type Scope } from "../shared/scope";
-import { createServices } from "../shared/serviceGroup";
 import { createEnsemble } from "../zookeeper/ensemble";
 import { type SecretInputs, SiteInputs } from "./inputs";
 import type { partTypes } from "./partTypes";
@@ -177,8 +175,7 @@ export class SiteDraft {
                 return Object.assign(pool, createAgents(pool, args));
             },
             scheduler: (kind, args) => createScheduler(componentOf(kind), args),
-            monitoring: (args) => createMonitors(componentOf("monitoring"), args),
-            access: (kind, args) => createServices(componentOf(kind), args),
+            component: componentOf,
         };
     }
 }

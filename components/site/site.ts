@@ -9,14 +9,12 @@ import { declaredPrincipals, principalSecret } from "../../site/plan/principals"
 import { routeTo, routeToScheduler } from "../../site/plan/routes";
 import type { WorkPlan } from "../../site/plan/work";
 import type { ProgramWork } from "../../site/programWork";
-import { coreServices } from "../../site/services/service";
-import { HostBackups } from "../backup/hostBackups";
+import type { ServicePart } from "../../site/services/service";
 import { MarathonWork } from "../marathon/marathonWork";
 import { type AgentPoolArgs, type IAgentPool, waitForAgents } from "../mesos/agents";
 import type { IMesosMasters, MesosMastersArgs } from "../mesos/masters";
 import { createOperatorSettings } from "../mesos/operatorSettings";
 import { MetronomeWork } from "../metronome/metronomeWork";
-import type { MonitoringArgs } from "../monitoring/monitors";
 import type { SiteCloud } from "../openstack";
 import type { ProgramCloud } from "../openstack/programCloud";
 import { SiteCertificates } from "../shared/certificates";
@@ -31,7 +29,6 @@ import { waitForRegistration, waitWithoutDependency } from "../shared/outputs";
 import type { IScheduler, SchedulerServiceArgs } from "../shared/schedulerService";
 import { findScope, scopedName } from "../shared/scope";
 import { SiteSecrets } from "../shared/secrets";
-import { ServiceGroup, type ServiceGroupArgs } from "../shared/serviceGroup";
 import type { SiteContext } from "../shared/serviceHost";
 import type { GivenSecrets } from "../shared/stackConfig";
 import type { PlannedSite } from "../shared/stackFile";
@@ -42,6 +39,7 @@ import { endpointArgs, type PoolWait, type ProgramResources } from "../shared/wo
 import { createWorkData, type DataLookup } from "../shared/workData";
 import { workloadComponents, type WorkloadOutputs, type WorkloadSite } from "../workload";
 import type { IZooKeeperEnsemble, ZooKeeperEnsembleArgs } from "../zookeeper/ensemble";
+import { CoreServices } from "./coreServices";
 import type { MissingAddresses } from "./missingAddresses";
 import { createRecord, type ProgramRecord } from "./record";
 import { createHosts } from "./siteHosts";
@@ -72,12 +70,8 @@ export interface Layout {
     masters(args: MesosMastersArgs, options: Options): IMesosMasters;
     pool(name: string, args: AgentPoolArgs, options: Options): Pool;
     scheduler(kind: SchedulerKind, args: SchedulerServiceArgs, options: Options): IScheduler;
-    monitoring(args: MonitoringArgs, options: Options): void;
-    access(
-        kind: "loadBalancer" | "discovery",
-        args: Required<ServiceGroupArgs>,
-        options: Options,
-    ): readonly pulumi.Resource[];
+    /** The parent of the services of a part. */
+    component(part: ServicePart, options: Options): pulumi.Resource;
 }
 
 /** A site that has passed its checks. */
@@ -131,6 +125,7 @@ export class Site {
     private readonly routes: Readonly<Record<"masters" | "balancers" | SchedulerKind, RouteArgs | undefined>>;
     private readonly given: GivenSecrets;
     private readonly secrets: SiteSecrets;
+    private readonly services: CoreServices;
 
     public constructor(
         prepared: PreparedSite,
@@ -188,7 +183,16 @@ export class Site {
         this.masters = this.createMasters();
         this.agentsClosed = closeAgents(leaving, this, layout.owner);
         this.pools = this.createPools();
-        const timers = this.createServicesBesideMesos();
+        this.services = new CoreServices({
+            plan: plan.services,
+            site: this.context,
+            scoped,
+            optionsFor: (parent) => this.optionsFor(parent),
+            createPart: (part) => layout.component(part, options),
+        });
+        this.services.createAfter("nothing", []);
+        this.services.createAfter("quorum", this.quorum);
+        const timers = this.services.ready.dataBackup ?? [];
         const data = { declaration: site.site, plan, site: this.context, pools: [...this.fixedPools.values()], timers };
         this.workloads = this.createWork(createWorkData(scoped("data"), data, options));
         previewImages(work.images, { site: this.context, pools: plan.pools, owner: layout.owner, locate: site.locate });
@@ -243,26 +247,6 @@ export class Site {
         );
     }
 
-    /** The registered services, except discovery, which waits for Marathon. @returns the timers of `backup.data` */
-    private createServicesBesideMesos(): readonly pulumi.Resource[] {
-        const { plan, scoped } = this;
-        const { backup, dataBackup, monitoring: monitors, nodeExporter: nodes } = plan.services;
-        const options = this.optionsFor("masters");
-        const args = { site: this.context, after: this.quorum };
-        if (backup.length > 0) new HostBackups(scoped("backups"), { members: backup, ...args }, options);
-        const dataBackups =
-            dataBackup.length > 0
-                ? new HostBackups(scoped("data-backups"), { ...args, members: dataBackup, after: [] }, this.options)
-                : undefined;
-        for (const { kind, component } of coreServices.list()) {
-            const members = plan.services[kind];
-            if (component !== undefined && members.length > 0)
-                new ServiceGroup(component.type, scoped(component.name), { members, ...args }, options);
-        }
-        if (monitors.length > 0) this.layout.monitoring({ monitors, nodes, ...args }, options);
-        return dataBackups?.ready ?? [];
-    }
-
     /** Settings of the masters, schedulers with their apps and jobs, discovery, and the site's own frameworks. */
     private createWork(dataOf: DataLookup): WorkloadOutputs {
         const { plan, work, servers, options, scoped } = this;
@@ -278,7 +262,8 @@ export class Site {
             secret,
             service: this.createScheduler("metronome"),
         };
-        const changed = Promise.allSettled(this.createDiscovery(scheduler?.service).map(waitForRegistration));
+        this.services.createAfter("marathon", [...this.quorum, ...(scheduler?.service.ready ?? [])]);
+        const changed = Promise.allSettled((this.services.ready.loadBalancer ?? []).map(waitForRegistration));
         const balancers = work.balancers && { ...work.balancers, route: this.routes.balancers, changed };
         const marathon = scheduler && { ...scheduler, balancers };
         const waitForPools: PoolWait = (names) =>
@@ -331,17 +316,6 @@ export class Site {
         if (members.length === 0) return undefined;
         const formerParent = this.layout.optionsFor("metronome").parent;
         return new Firewall(this.scoped("firewall"), { members, site, formerParent }, this.options).loaded;
-    }
-
-    /** @returns the load balancers */
-    private createDiscovery(marathon: IScheduler | undefined): readonly pulumi.Resource[] {
-        const { loadBalancer: loadBalancers, nameServer: nameServers } = this.plan.services;
-        const args = { site: this.context, after: [...this.quorum, ...(marathon?.ready ?? [])] };
-        const create = (kind: "loadBalancer" | "discovery", members: typeof nameServers) =>
-            members.length === 0 ? [] : this.layout.access(kind, { members, ...args }, this.options);
-        const balancers = create("loadBalancer", loadBalancers);
-        create("discovery", nameServers);
-        return balancers;
     }
 
     /** Resources wait for their parents, so the gate holds back the whole site. */

@@ -2,10 +2,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { createAgents } from "../mesos/agents";
 import { createMasters } from "../mesos/masters";
-import { createMonitors } from "../monitoring/monitors";
 import { createScheduler } from "../shared/schedulerService";
 import { scopedName } from "../shared/scope";
-import { createServices } from "../shared/serviceGroup";
 import { createEnsemble } from "../zookeeper/ensemble";
 import { partTypes } from "./partTypes";
 import type { Layout } from "./site";
@@ -30,9 +28,7 @@ export function wholeLayout(owner?: pulumi.Resource, options: Options = {}): Lay
             return Object.assign(pool, createAgents(pool, args));
         },
         scheduler: (kind, args, opts) => createScheduler(create(kind, kind, opts), args),
-        monitoring: (args, opts) => createMonitors(create("monitoring", "monitoring", opts), args),
-        access: (kind, args, opts) =>
-            createServices(create(kind, kind === "discovery" ? kind : "load-balancer", opts), args),
+        component: (part, opts) => create(part, part === "loadBalancer" ? "load-balancer" : part, opts),
     };
 }
 

@@ -9,6 +9,16 @@ import type { FieldClasses } from "../rehearsal/fieldClass";
 import type { SiteConfig } from "../schema";
 import type { Alert } from "./monitoring/alerts";
 
+export type ServicePart = "monitoring" | "loadBalancer" | "discovery";
+
+/** All three fields make up addresses in people's states: never change one. */
+interface OwnComponent {
+    readonly type: string;
+    readonly name: string;
+    /** In a program that declares the site's parts. @default "masters" */
+    readonly parent?: "site";
+}
+
 /** Every function is also called for sites that do not run the service. */
 export interface CoreService {
     readonly kind: ServiceName;
@@ -22,11 +32,12 @@ export interface CoreService {
     readonly plan: (context: PlanContext, plan: ServicesPlan) => HostSpec[];
     /** Prometheus has them while the site runs the service. */
     readonly alerts?: readonly Alert[];
-    /**
-     * The parent of its resources, which wait for ZooKeeper and the masters. Both texts are addresses in people's states: never
-     * change one. @default - components/site/site.ts creates them, because they wait for something else
-     */
-    readonly component?: { readonly type: string; readonly name: string };
+    /** The parent of its resources: a component that programs declare, or one that the site makes. */
+    readonly component: ServicePart | OwnComponent;
+    /** What must run before it starts. Marathon comes after ZooKeeper and the masters, which are the quorum. @default "quorum" */
+    readonly waitsFor?: "nothing" | "quorum" | "marathon";
+    /** It also waits until the backup store admits it. @default false */
+    readonly usesBackupStore?: boolean;
 }
 
 export const coreServices = new Registry<CoreService>("site/services");

@@ -23,10 +23,15 @@ export const backup: CoreService = {
         }),
     },
     plan: (context, plan) => planBackups(context, listSchedulerPlans(plan)),
+    component: { type: "backup:HostBackups", name: "backups" },
+    usesBackupStore: true,
 };
 
 export const dataBackup: CoreService = {
     kind: "dataBackup",
     check: checkBackupData,
     plan: (context, { pools }) => planDataBackups(context, pools),
+    component: { type: "backup:HostBackups", name: "data-backups", parent: "site" },
+    waitsFor: "nothing",
+    usesBackupStore: true,
 };

@@ -44,6 +44,8 @@ export const loadBalancer: CoreService = {
         ),
     },
     plan: (context, { schedulers }) => planLoadBalancers(context, schedulers),
+    component: "loadBalancer",
+    waitsFor: "marathon",
 };
 
 export const nameServer: CoreService = {
@@ -61,4 +63,6 @@ export const nameServer: CoreService = {
         }),
     },
     plan: (context, { schedulers }) => planNameServers(context, schedulers),
+    component: "discovery",
+    waitsFor: "marathon",
 };

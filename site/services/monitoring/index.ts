@@ -23,7 +23,12 @@ const placeMonitors = ({ monitoring }: SiteConfig): Placement[] =>
         ],
     );
 
-export const nodeExporter: CoreService = { kind: "nodeExporter", plan: planNodeExporters };
+export const nodeExporter: CoreService = {
+    kind: "nodeExporter",
+    plan: planNodeExporters,
+    component: "monitoring",
+    waitsFor: "nothing",
+};
 
 export const monitoring: CoreService = {
     kind: "monitoring",
@@ -41,4 +46,5 @@ export const monitoring: CoreService = {
         }),
     },
     plan: planPrometheus,
+    component: "monitoring",
 };

@@ -1,3 +1,4 @@
+/** The resource that lets the backup timers into their store. */
 import type * as pulumi from "@pulumi/pulumi";
 import { BackupAccess } from "../../provider/sdk";
 import type { SitePlan, StoreAccessPlan } from "../../site/plan/types";
@@ -5,16 +6,13 @@ import { formatKnownHosts, KNOWN_HOSTS } from "../../site/services/backup/storeA
 import { connectionThrough } from "../shared/host";
 import { scopedName } from "../shared/scope";
 import type { SiteSecrets } from "../shared/secrets";
-import { ServiceGroup, type ServiceGroupArgs } from "../shared/serviceGroup";
 import type { SiteContext } from "../shared/serviceHost";
-
-export type HostBackupsArgs = Required<ServiceGroupArgs>;
 
 /** The timers of the servers and those of data share it. */
 const created = new WeakMap<SiteSecrets, pulumi.Resource>();
 
 /** Registers it, once for each site, and gives the site's secrets the store's host keys. @returns what the timers wait for */
-function requireStoreAccess(site: SiteContext): pulumi.Resource[] {
+export function requireStoreAccess(site: SiteContext): pulumi.Resource[] {
     const { storeAccess }: Pick<SitePlan, "cluster" | "storeAccess"> = site.plan;
     if (storeAccess === undefined) return [];
     const access = created.get(site.secrets) ?? createAccess(storeAccess, site);
@@ -45,11 +43,4 @@ function createAccess(
         access.hostKeys.apply((keys: string[] | undefined) => (keys && formatKnownHosts(location, keys)) as string),
     );
     return access;
-}
-
-/** Backup timers: on the hosts of ZooKeeper and the masters, or on those with data. */
-export class HostBackups extends ServiceGroup {
-    public constructor(name: string, args: HostBackupsArgs, opts?: pulumi.ComponentResourceOptions) {
-        super("backup:HostBackups", name, { ...args, after: [...args.after, ...requireStoreAccess(args.site)] }, opts);
-    }
 }
