@@ -2,7 +2,7 @@
 import { parse } from "yaml";
 import { UserError } from "../common/errors";
 import { isObject, type Json } from "../common/json";
-import { stackFileSchema } from "./engine/formats";
+import { pickEngineFields } from "./engine/formats";
 import type { PulumiStack } from "./pulumiStack";
 
 /** An encrypted value of a stack file. */
@@ -28,7 +28,7 @@ function findEncrypted(value: Json | undefined, path: EncryptedSetting["path"]):
 }
 
 export const listEncryptedSettings = (stackFileText: string): EncryptedSetting[] =>
-    findEncrypted(stackFileSchema.safeParse(parse(stackFileText)).data?.config, []);
+    findEncrypted(pickEngineFields(parse(stackFileText))?.config, []);
 
 /** As `pulumi config --path` reads it. */
 export const formatSettingPath = ({ path: [key, ...below] }: EncryptedSetting): string =>

@@ -5,7 +5,7 @@ import { isObject, type Json } from "../../common/json";
 import { runProcess } from "../../common/process";
 import { describeUser } from "../../provider/lock/holder";
 import type { CommandStack, QueryEngine } from "../engine/backends";
-import { says, stackFileSchema } from "../engine/formats";
+import { pickEngineFields, says } from "../engine/formats";
 
 /** An entry of `pulumi stack history --json`. */
 export interface Update {
@@ -103,7 +103,7 @@ function compareSettings({ config }: Update, file: string): string[] {
     const deployed = config?.[SITE_KEY]?.objectValue;
     const document = parseDocument(existsSync(file) ? readFileSync(file, "utf8") : "", { merge: true });
     if (deployed === undefined || document.errors.length > 0) return [];
-    const declared = stackFileSchema.safeParse(document.toJS()).data?.config[SITE_KEY];
+    const declared = pickEngineFields(document.toJS())?.config[SITE_KEY];
     return listSettingChanges(deployed, declared ?? {}, "");
 }
 

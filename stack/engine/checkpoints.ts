@@ -1,6 +1,8 @@
 /** Variables that spare the engine from writing the whole state at every step, where that is safe. */
 import { PREVIEW_COMMANDS, readArguments } from "./arguments";
-import { LARGE_STATE_BYTES } from "./stateExcerpt";
+
+/** That of about 600 agents. */
+export const LARGE_STATE_BYTES = 8 * 2 ** 20;
 
 /**
  * On a small site, memory is cheaper than collecting it. A large one gets Go's defaults: near a limit, the engine would collect all the time.

@@ -22,15 +22,18 @@ export const says = (text: string, message: keyof typeof MESSAGES): boolean => M
 /** The engine reports the one reason of an unfinished change as a list. */
 export const unwrapError = (message: string): string => message.replace(/^1 error occurred:\s+\* /, "");
 
-/** What Pulumi reads in a stack file (sdk/go/common/workspace/project.go). */
-export const stackFileSchema = z.object({
-    secretsprovider: z.string().nullish(),
-    encryptionsalt: z.string().nullish(),
-    config: z
-        .record(z.string(), z.custom<Json>())
-        .nullish()
-        .transform((config) => config ?? {}),
-});
+/** What Pulumi reads in a stack file (sdk/go/common/workspace/project.go). @returns undefined if the fields have other types */
+export function pickEngineFields(stackFile: unknown) {
+    const schema = z.object({
+        secretsprovider: z.string().nullish(),
+        encryptionsalt: z.string().nullish(),
+        config: z
+            .record(z.string(), z.custom<Json>())
+            .nullish()
+            .transform((config) => config ?? {}),
+    });
+    return schema.safeParse(stackFile).data;
+}
 
 export interface StateLock {
     readonly user: string;

@@ -24,7 +24,7 @@ import { pruneHistory } from "./history";
 import { clearKilledRuns } from "./killedRuns";
 import { endOnAbort, forwardSignals } from "./signals";
 import { explainSize, explainSyntax } from "./stackFileFaults";
-import { substitutePlugins } from "./substitutes";
+import type * as Substitutes from "./substitutes";
 
 export { clearKilledRuns, previewEnv };
 
@@ -87,6 +87,11 @@ interface EngineModule {
 }
 
 const importEngine = (): Promise<EngineModule> => importModule("toolchain/engine.mjs");
+
+/** Loaded late: a query needs no plugins, and starts the engine before it builds the schemas of the state's reader. */
+const substitutePlugins: typeof Substitutes.substitutePlugins = async (...args) =>
+    (await import("./substitutes")).substitutePlugins(...args);
+
 export const importPlaces = (): Promise<{ cacheDir: () => string }> => importModule("toolchain/places.mjs");
 
 const queryOf =

@@ -6,7 +6,7 @@ import { normalizeText, type SourceFault } from "../../common/source/text";
 import { checkConfigSize } from "../../site/stackFile/configSize";
 import { EngineReader } from "../../site/stackFile/engineReader";
 import { toIssue } from "../../site/stackFile/faults";
-import { stackFileSchema } from "./formats";
+import { pickEngineFields } from "./formats";
 import "../../workloads/traits";
 
 const locate = (file: string, fault: SourceFault): Issue => ({ ...toIssue(fault), file });
@@ -21,7 +21,7 @@ function findFaults(file: string): Issue[] {
     const text = readSourceText(file);
     if (typeof text !== "string") return [locate(file, text)];
     const reader = new EngineReader(normalizeText(text));
-    const size = checkConfigSize(stackFileSchema.safeParse(reader.readFile()).data?.config ?? {});
+    const size = checkConfigSize(pickEngineFields(reader.readFile())?.config ?? {});
     const faults = reader.faults.map((fault) => locate(file, fault));
     return size?.isFatal === true ? [...faults, { ...size.issue, file }] : faults;
 }

@@ -6,11 +6,10 @@ import { PROJECT_DIR } from "../../common/project";
 import { runContextEnv } from "../../common/runContext";
 import { DEPLOYING_COMMANDS, readArguments } from "./arguments";
 import { findStateFile } from "./backends";
-import { memoryEnv } from "./checkpoints";
+import { LARGE_STATE_BYTES, memoryEnv } from "./checkpoints";
 import { chooseBackend, importPlaces, measureState, type PreparedEngine, preparePulumi } from "./run";
 import { ABORT_SIGNAL, endOnAbort } from "./signals";
 import { explainSyntax } from "./stackFileFaults";
-import { findExcerpt } from "./stateExcerpt";
 
 /** For a command that deploys nothing. */
 export const COMMAND_SEC = 120;
@@ -43,11 +42,12 @@ const startDirectly: StartEngine = async (args, options) => {
     const { cwd } = options;
     const engine = await preparePulumi({ args, cwd, needed: [] });
     const { env, stack } = await chooseBackend(args, { ...engine, cwd });
-    const file = options.isExcerpt && args[1] === "export" && stack && findStateFile(stack.backend, stack);
-    const excerpt = file && findExcerpt(file, (await importPlaces()).cacheDir());
-    const own = excerpt
-        ? { ...memoryEnv(0), PULUMI_BACKEND_URL: excerpt }
-        : memoryEnv(stack && !options.input ? measureState(stack) : Infinity);
+    const size = stack && !options.input ? measureState(stack) : Infinity;
+    const isShortened = options.isExcerpt && args[1] === "export" && size >= LARGE_STATE_BYTES;
+    const file = isShortened && stack && findStateFile(stack.backend, stack);
+    // A query starts the engine before it builds the schemas of the state's reader.
+    const excerpt = file && (await import("./stateExcerpt")).findExcerpt(file, (await importPlaces()).cacheDir());
+    const own = excerpt ? { ...memoryEnv(0), PULUMI_BACKEND_URL: excerpt } : memoryEnv(size);
     const start = startPrepared({ ...engine, env: { ...env, ...own } });
     const result = await start(args, options);
     return result.code === 0 || !stack ? result : { ...result, stderr: result.stderr + explainSyntax(stack.file) };

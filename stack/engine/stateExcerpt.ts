@@ -20,9 +20,7 @@ import type { RecordedResource } from "../../clients/pulumiState";
 import { findPending } from "../../provider/pending";
 import { listServerSources } from "../../site/deployed/record";
 import { isNumerous, SERVICES } from "../../site/deployed/resources";
-
-/** That of about 600 agents. */
-export const LARGE_STATE_BYTES = 8 * 2 ** 20;
+import { LARGE_STATE_BYTES } from "./checkpoints";
 
 const digestOf = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 16);
 

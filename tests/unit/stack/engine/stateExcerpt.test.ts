@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { withPending } from "../../../../provider/pending";
-import { findExcerpt, LARGE_STATE_BYTES } from "../../../../stack/engine/stateExcerpt";
+import { LARGE_STATE_BYTES } from "../../../../stack/engine/checkpoints";
+import { findExcerpt } from "../../../../stack/engine/stateExcerpt";
 import { ExcerptStack } from "../../../../stack/excerptStack";
 import { serviceInputs } from "../../../support/serviceInputs";
 
