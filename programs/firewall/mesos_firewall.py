@@ -3,7 +3,8 @@
 - the addresses of DNS names, and the ids of users, which the rules name in comments: `# look up NAME`. nft would
   refuse all rules because of one name that is unknown or has two addresses;
 - for a day, the hosts that have left a set with timeouts, and the ports that the rules no longer name. Pulumi changes
-  the rules first, and drains and removes a service last.
+  the rules first, and drains and removes a service last;
+- for good, the refusal at Metronome's former ports. It has no login, and runs on if `up` fails before its removal.
 
 Usage: mesos_firewall.py RULES RECORD
 """
@@ -124,6 +125,14 @@ def keep_former_ports(table: str, rules: str, record: Dict[str, Any], now: int) 
     return commands
 
 
+def keep_guarded_ports(table: str, rules: str, record: Dict[str, Any]) -> List[str]:
+    """Commands that append the refusals of all ports that have ever been closed to containers. Updates the record."""
+    before_containers = rules.partition('iifname "docker*" accept')[0]
+    guarded = {ports for ports, chain in re.findall(PORT_RULE, before_containers, re.M) if chain == "refuse"}
+    record["guarded"] = sorted(guarded.union(record.get("guarded", [])))
+    return [f"add rule {table} input {ports} goto refuse" for ports in record["guarded"] if ports not in guarded]
+
+
 def read_record(path: str) -> Dict[str, Any]:
     try:
         with open(path, encoding="utf-8") as file:
@@ -154,7 +163,8 @@ def main(rules_file: str, record_file: str) -> None:
         for name, elements in list_additions(rules, record, now).items()
         if elements
     ]
-    rules += "".join(f"{command}\n" for command in additions + keep_former_ports(table, rules, record, now))
+    commands = additions + keep_former_ports(table, rules, record, now) + keep_guarded_ports(table, rules, record)
+    rules += "".join(f"{command}\n" for command in commands)
     if subprocess.run(["/usr/sbin/nft", "-f", "-"], input=rules.encode(), check=False).returncode != 0:
         sys.exit(
             "nftables refuses the rules. If this kernel lacks it, set `firewall.bareMetal: open`, "

@@ -194,7 +194,7 @@ function planRules(host: string, changes: Tree = {}): string {
         expect(scanMaster(OTHER_AGENT)).toEqual([APPS, ...ALWAYS]);
     });
 
-    test("the ports of a service that leaves its host stay closed to strangers, and open to those who need them, for a day", async () => {
+    test("the ports of a service that leaves its host stay closed to strangers, and open to those who need them, for a day; those of Metronome stay closed", async () => {
         const listPorts = (source: string) => [scanMaster(source), scanAgent(source)];
         deploy({ firewall: NETWORKS });
         const outsiders = [STRANGER, BROWSER, CLIENT, ADMIN];
@@ -219,7 +219,7 @@ function planRules(host: string, changes: Tree = {}): string {
         writeFileSync(master.recordFile, readFileSync(master.recordFile, "utf8").replace(/\d{10}/g, soon));
         master.loadRules(planRules("bm1", moved));
         await sleep(5500);
-        expect(scan(outside, STRANGER, MASTER, [2181, 5050, 8080])).toEqual([2181, 5050]);
+        expect(scan(outside, STRANGER, MASTER, [2181, 5050, 8080, METRONOME, 9942])).toEqual([2181, 5050]);
     });
 
     test("a public port stays public while its service leaves, and `bareMetal: open` opens all ports at once", () => {
