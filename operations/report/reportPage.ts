@@ -119,8 +119,14 @@ function renderResources(report: ChangeReport): Piece[] {
     ]);
 }
 
+/** Every host has a certificate, so those that stay as they are get only a count. */
 const renderCertificates = ({ certificates }: ChangeReport): Piece[] =>
-    toPieces(certificates.map(({ names, text }) => listItem(`${nameResources(names)}: ${text}`)));
+    toPieces(
+        certificates.map(({ names, changes, text }) => {
+            const isNamed = changes || names.length === 1;
+            return listItem(`${isNamed ? nameResources(names) : formatCount(names.length, "certificate")}: ${text}`);
+        }),
+    );
 
 function renderBackups({ backups }: ChangeReport): Piece[] {
     // Without a declaration, only a change that requires a backup reports it.

@@ -8,7 +8,8 @@ import type { ChangeReport } from "../../operations/report/report";
 import { resourcesWithVolume } from "../fakes/volumes";
 import { type Site, siteOf, Stack } from "../engine/stack";
 
-const prod = siteOf("tests/sites/Pulumi.hybrid.yaml");
+// A site that has not decided about backups gets a warning in every report.
+const prod: Site = { ...siteOf("tests/sites/Pulumi.hybrid.yaml"), backup: false };
 const pools = prod["pools"] as Record<string, Site>;
 for (const pool of Object.values(pools)) pool["packages"] = [...((pool["packages"] ?? []) as string[]), "docker.io"];
 const hosts = prod["hosts"] as Record<string, Site>;
@@ -61,6 +62,7 @@ test("nothing to do: no line of any host", () => {
     const { report, page, words } = tell("none", prod);
     expect(report).toMatchObject({ verdict: "no change", dangers: [], hosts: [], cloud: [], others: [] });
     expect(page).toContain("no change; ");
+    expect(page).toMatch(/^- \d+ certificates: valid until /m);
     expect(words).toBeLessThan(aMinute);
 });
 
