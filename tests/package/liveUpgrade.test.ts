@@ -60,7 +60,8 @@ function describeSections(): object {
                 statusPort: 9181,
                 port: 9124,
                 release: "tagged",
-                inputs: ["/etc/passwd"],
+                // A changed input would have the rejected tag validated again.
+                inputs: ["/etc/debian_version"],
                 resources,
                 stages,
             },

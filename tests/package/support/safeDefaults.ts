@@ -18,15 +18,16 @@ export interface SafeSite {
 
 /** This machine must be among the site's administrators. */
 export async function expectSafeDefaults({ servers, agents, authorities, hasDocker = false }: SafeSite): Promise<void> {
-    const expectTls = async (host: string, port: number, path: string, takesPlain: boolean): Promise<void> => {
+    const expectTls = async (host: string, port: number, path: string, takesPlain: boolean, status = 200) => {
         const answers = async (ca: string): Promise<boolean> =>
-            (await ask(host, port, path, { ca, timeoutMs: 10_000 })).status === 200;
+            (await ask(host, port, path, { ca, timeoutMs: 10_000 })).status === status;
         const [tls, plain] = [await answers(authorities), await answers("")];
         expect({ host, port, tls, plain }).toEqual({ host, port, tls: true, plain: takesPlain });
     };
     for (const host of servers) await expectTls(host, MASTER_PORT, "/health", hasDocker);
     for (const host of agents) await expectTls(host, AGENT_PORT, "/health", hasDocker);
-    await expectTls(servers[0], MARATHON_PORT, "/ping", false);
+    // Marathon asks for its password.
+    await expectTls(servers[0], MARATHON_PORT, "/ping", false, 401);
     for (const host of servers)
         expect(await on(host, "cat /etc/zookeeper/conf/zoo.cfg")).toMatch(/^sslQuorum=true\nportUnification=false$/im);
     // The masters reach an agent, and its neighbours do not.
