@@ -27,7 +27,12 @@ const settings = {
     // Generated packages can be used from a folder: with a go.mod, and the plugin's version.
     meta: { supportPack: true },
     language: {
-        go: { generateResourceContainerTypes: true, respectSchemaVersion: true },
+        // Without a path of its own, the generator adds the major version to it, and programs would have to change their imports.
+        go: {
+            generateResourceContainerTypes: true,
+            importBasePath: "example.com/pulumi-mesos/sdk/go/mesos",
+            respectSchemaVersion: true,
+        },
         nodejs: { respectSchemaVersion: true },
         python: { pyproject: { enabled: true }, respectSchemaVersion: true },
     },
