@@ -4,7 +4,7 @@
   refuse all rules because of one name that is unknown or has two addresses;
 - for a day, the hosts that have left a set with timeouts, and the ports that the rules no longer name. Pulumi changes
   the rules first, and drains and removes a service last;
-- for good, the refusal at Metronome's former ports. It has no login, and runs on if `up` fails before its removal.
+- rules that keep Metronome's former ports closed. Metronome has no login, and keeps running if its removal fails.
 
 Usage: mesos_firewall.py RULES RECORD
 """

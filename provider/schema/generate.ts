@@ -27,7 +27,7 @@ const settings = {
     // Generated packages can be used from a folder: with a go.mod, and the plugin's version.
     meta: { supportPack: true },
     language: {
-        // Without a path of its own, the generator adds the major version to it, and programs would have to change their imports.
+        // The default import path has the major version in it, so programs would have to change their imports.
         go: {
             generateResourceContainerTypes: true,
             importBasePath: "example.com/pulumi-mesos/sdk/go/mesos",
