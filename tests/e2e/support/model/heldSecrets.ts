@@ -15,6 +15,6 @@ export async function readHeldSecrets(given: Readonly<Record<string, string>>): 
         "sed -n '/BEGIN.*PRIVATE/,/END/p' /etc/grid-security/proxy.pem",
     );
     // A certificate and the name of a key open nothing.
-    const secret = Object.entries(given).filter(([name]) => !/certificate$|access-key$/.test(name));
+    const secret = Object.entries(given).filter(([name]) => !/certificate$|-access-key/.test(name));
     return Object.fromEntries([...secret, ...generated, ["grid-proxy", proxy]]) as Record<string, string>;
 }
