@@ -16,7 +16,7 @@ import { completeConnections, connectMachines } from "../../stack/connections";
 import { planDeclaredWork } from "../../stack/declaredWork";
 import { ExcerptStack } from "../../stack/excerptStack";
 import type { HeadStart } from "../../stack/headStart";
-import { keepDeployed, planLocation, requirePlan, type ValidSite } from "../../stack/location";
+import { keepDeployed, planLocation, requirePlan, type StackLocation, type ValidSite } from "../../stack/location";
 import { listMembers } from "../../stack/members";
 import { locateSite, readRecordedSites, type SiteOptions } from "../../stack/recordedSite";
 import { readStackSecrets } from "../../stack/stackSecrets";
@@ -44,6 +44,11 @@ export interface OpenOptions extends SiteOptions, HeadStart {
     readonly isForSsh?: boolean;
 }
 
+function planAhead(location: StackLocation): void {
+    const result = planLocation(location, { isWanted: () => false });
+    if ("plan" in result) planDeclaredWork(location, result.site, result.plan);
+}
+
 /**
  * Finds and plans the site, in whatever form it is declared. It needs the stack's key only if a program declares the site.
  *
@@ -63,6 +68,8 @@ export async function openSite(options: OpenOptions, query?: string): Promise<Op
         return { ...location, ...alone, declared: alone.plan, resources: [], state };
 
     const exported = state.exportState();
+    // The engine is still decrypting. Meanwhile, an outline makes V8 compile the planners, which is most of a plan's cost.
+    if (options.exported !== undefined && location.recorded === undefined) planAhead(location);
     // Most of a site of registered hosts is right without the state. Whatever needs more reports why it cannot be read.
     const { resources = [], pending } = (await exported.catch(() => undefined)) ?? {};
     const isWanted = query === undefined ? undefined : mayMeanHost(query);
@@ -131,7 +138,6 @@ async function readPasswords(
 /** Clients of the masters, the agents, Marathon and Metronome, with their routes, certificates and logins. */
 export async function connectServers(open: OpenSite): Promise<SiteServers> {
     const { site, state } = open;
-    // First, because the engine may still be decrypting.
     const work = planDeclaredWork(open, site, open.declared);
     const secrets = await readStackSecrets(open.plan, state);
     const plan = withDeployedSchedulers(secrets.plan, open.resources);
