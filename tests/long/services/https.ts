@@ -48,8 +48,10 @@ function declareOwn({ days = 30, authority = {} }: { days?: number; authority?: 
 
 /** Who led when the servers changed, and in which order they did: in the words of the run itself. */
 function rolled(told: string): { order: string[]; leader: string | undefined } {
+    // The agents of a pool take turns too.
+    const pattern = new RegExp(`(${SERVERS.join("|")}): turn (\\d) of 2(, the leader)?`, "g");
     const turns = new Map(
-        Array.from(told.matchAll(/(\w+): turn (\d) of 2(, the leader)?/g), ([, host = "", turn, leads]) => [
+        Array.from(told.matchAll(pattern), ([, host = "", turn, leads]) => [
             Number(turn),
             { host, leads: leads !== undefined },
         ]),
