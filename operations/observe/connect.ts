@@ -44,6 +44,7 @@ export interface OpenOptions extends SiteOptions, HeadStart {
     readonly isForSsh?: boolean;
 }
 
+/** The result is discarded: this only makes V8 compile the planners before the state arrives. */
 function planAhead(location: StackLocation): void {
     const result = planLocation(location, { isWanted: () => false });
     if ("plan" in result) planDeclaredWork(location, result.site, result.plan);
@@ -68,7 +69,7 @@ export async function openSite(options: OpenOptions, query?: string): Promise<Op
         return { ...location, ...alone, declared: alone.plan, resources: [], state };
 
     const exported = state.exportState();
-    // The engine is still decrypting. Meanwhile, an outline makes V8 compile the planners, which is most of a plan's cost.
+    // The engine is still decrypting.
     if (options.exported !== undefined && location.recorded === undefined) planAhead(location);
     // Most of a site of registered hosts is right without the state. Whatever needs more reports why it cannot be read.
     const { resources = [], pending } = (await exported.catch(() => undefined)) ?? {};
