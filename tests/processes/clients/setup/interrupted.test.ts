@@ -97,4 +97,7 @@ withLocks.each([
 withLocks("a daemon that a script starts does not keep the lock", async () => {
     await start("run", {}, `(${SCRIPT}) &`).output;
     expect(await start("run", {}, "! grep end log").output).toContain("recorded");
+    // The daemon must not write to the folder while it is being removed.
+    touch("finish");
+    await waitFor("log", "end");
 });
