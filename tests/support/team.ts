@@ -128,7 +128,8 @@ export async function listUnsavedSecrets(team: Team, store: string, keyFile: str
         ({ type }) => type === "mesos:index:GeneratedSecret",
     );
     expect(secrets).not.toEqual([]);
-    const newest = existsSync(store) ? readdirSync(store).sort().at(-1) : undefined;
+    const backups = existsSync(store) ? readdirSync(store).filter((name) => !name.includes("-program-")) : [];
+    const newest = backups.sort().at(-1);
     const saved =
         newest === undefined
             ? ""
