@@ -7,6 +7,8 @@ import { say } from "../toolchain/steps.mjs";
 const standIn = (what) => ({
   what: `${what}, for the pulumi-mesos lab`,
   more: "It runs its work on Mesos. It is not the program that it stands in for and\nholds none of its code; it is for tests only.",
+  // As the real packages do. Java's keytool makes the server's keystore.
+  depends: "openjdk-17-jre-headless | openjdk-21-jre-headless",
 });
 
 const standIns = {

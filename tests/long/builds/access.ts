@@ -37,11 +37,6 @@ export function restrictAccess(site: Site): void {
 
 export function testAccess(): void {
     beforeAll(async () => {
-        // A real Metronome comes with Java, whose keytool makes its keystore. The stand-in does not.
-        await on(
-            OTHER_BUILDER,
-            "DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends openjdk-17-jre-headless",
-        );
         await on(
             STORE,
             "systemd-run -q --collect --unit e2e-upstream python3 -m http.server -b 127.0.0.1 -d /srv/e2e-upstream 8790",
