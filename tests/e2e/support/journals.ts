@@ -23,7 +23,8 @@ export function saveJournalsOnFailure(): void {
     let hasFailed = false;
     addEventHandler(async (event) => {
         if (event.name !== "test_fn_failure" && event.name !== "hook_failure") return;
-        tell(`failed: ${String(event.error).slice(0, 2000)}`);
+        // A command prints the cause of its failure last.
+        tell(`failed: ${String(event.error).replace(/(?<=^.{1000}).+(?=.{2000}$)/s, "\n[…]\n")}`);
         if (hasFailed) return;
         hasFailed = true;
         await saveJournals();
