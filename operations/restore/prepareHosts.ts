@@ -21,6 +21,12 @@ const listNewSecrets = ({ plan, recorded }: RescueSite, { resources }: StackStat
         .filter((name) => findResource(resources, SECRET, name) === undefined)
         .map((name) => `**${SECRET}::${name}`);
 
+/** As after `adopt`, if the stack file has since lost the adopted certificates. */
+const lacksCertificate = ({ plan, recorded }: RescueSite, { resources }: StackState): boolean =>
+    (plan.certificates?.servers ?? []).some(
+        ({ name }) => findResource(resources, CERTIFICATE, qualifyName(recorded?.name, name)) === undefined,
+    );
+
 /**
  * @param only names of hosts. @default - all
  * @returns whether setup steps may have run
@@ -38,7 +44,8 @@ export async function prepareHosts(
     // A pattern among the recorded ones has a new parent.
     const hasNew =
         services.targets.length > services.recorded.length || services.recorded.some((urn) => urn.startsWith("**"));
-    const needsCertificates = hasNew || (only === undefined && listExpiredCertificates(state.resources).length > 0);
+    const hasExpired = only === undefined && listExpiredCertificates(state.resources).length > 0;
+    const needsCertificates = hasNew || hasExpired || lacksCertificate(site, state);
     const newSecrets = listNewSecrets(site, state);
     // The restore of a whole site installs restic together with ZooKeeper.
     const needsTools = tools.length > 0 && only !== undefined;

@@ -6,25 +6,29 @@ import { planSite } from "../../../../site";
 import { smallSite } from "../../site/sites";
 
 const inDays = (days: number) => new Date(Date.now() + days * 86_400_000).toISOString();
+const planned = planSite(smallSite());
+if ("issues" in planned) throw new Error(JSON.stringify(planned.issues));
+const servers = planned.plan.certificates?.servers ?? [];
+const site = { ...planned, plan: { ...planned.plan, secrets: [] } };
+
+/** Servers without a number of days have valid certificates. */
 const stateOf = (authorityDays: number, ...serverDays: number[]) => [
     {
         urn: "authority",
         type: "mesos:index:CertificateAuthority",
         outputs: { notAfter: inDays(authorityDays) },
     },
-    ...serverDays.map((days) => ({
-        urn: "server",
+    ...servers.map(({ name }, index) => ({
+        urn: `urn:pulumi:prod::site::mesos:index:Certificate::${name}`,
         type: "mesos:index:Certificate",
-        outputs: { notAfter: inDays(days) },
+        outputs: { notAfter: inDays(serverDays[index] ?? 3000) },
     })),
 ];
 
 async function listRenewedTypes(resources: object[]) {
     const repairResources = jest.fn<Promise<number>, [string[]]>().mockResolvedValue(0);
-    const planned = planSite(smallSite());
-    if ("issues" in planned) throw new Error(JSON.stringify(planned.issues));
     const context = {
-        site: { ...planned, plan: { ...planned.plan, secrets: [] } },
+        site,
         stack: { refreshResources: jest.fn(), repairResources },
         progress: new Progress(jest.fn()),
     };
@@ -45,6 +49,10 @@ test.each([-400, 0.01])("a certificate with %d days left is renewed, by the same
     const state = stateOf(3000, 3000, days);
     expect(await listRenewedTypes(state)).toEqual(["Certificate"]);
     expect(describeRenewal(state)).toBe(`renew 1 certificate (valid until ${state[2]?.outputs.notAfter.slice(0, 10)})`);
+});
+
+test("a certificate that the state lacks, as after adopt, is issued before a server needs it", async () => {
+    expect(await listRenewedTypes(stateOf(3000).slice(0, -1))).toEqual(["Certificate"]);
 });
 
 test("an expired authority is replaced", async () => {
