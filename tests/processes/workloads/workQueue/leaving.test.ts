@@ -140,8 +140,12 @@ for (const [system, installation] of [
                 expect([ledger.running?.length, ledger.lostCoreSec]).toEqual([2, 0]);
                 bed.write("go2");
                 expect(await worker.status).toBe(0);
-                await listJobs(bed, ledger);
-                expect([has("result2"), has("end3"), has("result3"), ledger.running]).toEqual([true, false, false, []]);
+                // The manager may answer once more before it sees the closed connection.
+                await until(async () => {
+                    await listJobs(bed, ledger);
+                    return ledger.running?.length === 0;
+                });
+                expect([has("result2"), has("end3"), has("result3")]).toEqual([true, false, false]);
                 expect(ledger.lostCoreSec).toBeGreaterThan(1);
                 const next = startWorker(bed, "new", { isVine: system === "TaskVine" });
                 await until(() => has("result3"), PATIENCE_MS);
