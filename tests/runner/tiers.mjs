@@ -218,6 +218,7 @@ async function withBundle(run, work) {
     });
 }
 
+/** The plugins, too, take longer to compile than a test waits for `up`. */
 async function withEngine(run, work) {
     const { preparePulumi } = await loadEngineRunner();
     await preparePulumi();
@@ -387,7 +388,7 @@ export const tiers = {
         around: async (run, work) => {
             await ensureBrowser();
             await ensurePackages(["age", "restic", "tcpdump"].map((name) => ({ command: name, package: name })));
-            return withS3(run, work);
+            return withEngine(run, () => withS3(run, work));
         },
     },
     openstack: {
