@@ -79,12 +79,13 @@ async function expectSurvival(
         await Promise.all(hosts.map((host) => (loss === "partition" ? lab("heal", host) : powerOn(host))));
         await healthy(ALL_AGENTS);
         let problems = "";
-        await eventually(
-            "the site has no problem",
-            async () => (problems = await readProblems()) === "" || undefined,
-            { timeoutSec: 180, everyMs: 5000 },
-            () => problems,
-        );
+        const isWell = async (): Promise<true | undefined> => {
+            problems = await readProblems();
+            // Metronome may have sent a run to the lost agent. This is the step in docs/on-call.md.
+            if (/job tick: \d+ runs? lost/.test(problems)) await mustVerb("run", "tick", "--cancel");
+            return problems === "" || undefined;
+        };
+        await eventually("the site has no problem", isWell, { timeoutSec: 180, everyMs: 5000 }, () => problems);
     }
 }
 
