@@ -1,8 +1,9 @@
 /** What a load balancer or a name server reports about its data. */
 import { groupBy } from "../common/groupBy";
 import { asNumber, asObject, asString, objectsIn } from "../common/json";
+import type { ProbedService } from "../common/serviceKind";
 import { requestText } from "./http/request";
-import { askNameServer, type ProbedService } from "./probe";
+import { askNameServer } from "./probe";
 import type { Route } from "./ssh/connection";
 
 /** On the load balancer's health port. */

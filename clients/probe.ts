@@ -1,19 +1,10 @@
 /** Health probes of services without a quorum or a leader. DNS is asked over TCP, which passes through a bastion. */
 import type { Duplex } from "node:stream";
 import { type DecodedPacket, type Question, streamDecode, streamEncode } from "dns-packet";
-import { coreKinds, type ServiceKind } from "../common/serviceKind";
+import { coreKinds, type ProbedService, type ServiceKind } from "../common/serviceKind";
 import { joinHostPort, sendRequest } from "./http/request";
 import type { Route } from "./ssh/connection";
 import { type ProbedPort, probeInTurn, probePort } from "./ssh/dial";
-
-export interface ProbedService {
-    readonly kind: string;
-    readonly port: number;
-    /** Set for a name server: a domain that it is responsible for. */
-    readonly domain?: string;
-    /** @default - that of its kind in the core, or "/" */
-    readonly healthPath?: string;
-}
 
 export interface ProbeClient {
     /** Never throws. */

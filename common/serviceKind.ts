@@ -23,6 +23,16 @@ export interface ServiceFiles {
     readonly files: Readonly<Record<string, { readonly content: string }>>;
 }
 
+/** What a health probe needs to know about a service. */
+export interface ProbedService {
+    readonly kind: string;
+    readonly port: number;
+    /** Set for a name server: a domain that it is responsible for. */
+    readonly domain?: string;
+    /** @default - that of its kind in the core, or "/" */
+    readonly healthPath?: string;
+}
+
 /** What previews need to know about a service whose jobs end with it. */
 export interface ServiceWork {
     /** Whether the jobs end with this unit of the service. */

@@ -1,7 +1,6 @@
 /** The kinds of service on hosts, with those of the workloads. Whatever differs only by kind is read from this table, so that a new kind is described once. */
-import type { ProbedService } from "../clients/probe";
 import type { AccessService, HostSpec, Service } from "./plan/types";
-import { kindsAfterWorkloads, kindsBeforeWorkloads, type ServiceKind } from "../common/serviceKind";
+import { kindsAfterWorkloads, kindsBeforeWorkloads, type ProbedService, type ServiceKind } from "../common/serviceKind";
 import { workloadTraits } from "./workloads/traits";
 
 export type ServiceKindName = Service["kind"];

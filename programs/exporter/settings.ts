@@ -1,7 +1,7 @@
 /** The exporter's settings file. It holds no passwords, only the names of files with them. */
 import { readFileSync } from "node:fs";
-import type { ProbedService } from "../../clients/probe";
 import type { MesosTlsMode } from "../../clients/tls";
+import type { ProbedService } from "../../common/serviceKind";
 
 interface TargetAddress {
     /** Name of the host. Prometheus selects the target by it. */
