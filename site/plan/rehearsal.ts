@@ -1,4 +1,5 @@
 /** A site as the copy that `restore --rehearse` builds: it must not act in the original's name. */
+import type { RecordedResource } from "../../clients/pulumiState";
 import { adviseConsent, confirms } from "../../common/consent";
 import { type Issue, makeIssue } from "../../common/issue";
 import type { DeclaredJob } from "../checks/definitions/work";
@@ -15,6 +16,9 @@ export const REHEARSAL_KEY = "pulumi-mesos:rehearsal";
 /** A secret that nothing uses. It tells the state of a copy from that of a real site. */
 export const REHEARSAL_MARK = { name: "rehearsal", length: 24 };
 
+export const isRehearsalState = (resources: readonly Pick<RecordedResource, "type" | "urn">[]): boolean =>
+    resources.some((one) => one.type.endsWith("Secret") && localName(one) === REHEARSAL_MARK.name);
+
 /** The copy has the original's name and keys, so it would write to its backups, claim its shared address and repeat its work. */
 function checkPromotion(site: SiteConfig): Issue[] {
     if (confirms(site, "move", "rehearsal")) return [];
@@ -26,9 +30,9 @@ function checkPromotion(site: SiteConfig): Issue[] {
 /** The declaration must agree with the state. On a real site, `rehearsal` would delete the apps with their volumes. */
 export function checkRehearsedState(site: SiteConfig, readResources: ReadResources): Issue[] {
     const resources = readResources();
-    const isCopy = resources?.some((one) => one.type.endsWith("Secret") && localName(one) === REHEARSAL_MARK.name);
-    if (site.rehearsal === undefined) return isCopy === true ? checkPromotion(site) : [];
-    if (isCopy === true || resources?.every(({ type }) => type !== "mesos:index:HostConfig") === true) return [];
+    const isCopy = isRehearsalState(resources ?? []);
+    if (site.rehearsal === undefined) return isCopy ? checkPromotion(site) : [];
+    if (isCopy || resources?.every(({ type }) => type !== "mesos:index:HostConfig") === true) return [];
     return [
         makeIssue("REHEARSAL_REAL", "rehearsal", "this stack was not built as a rehearsal, and would lose its apps", {
             fix: "remove it; a rehearsal needs a new stack and restore --rehearse",
@@ -58,8 +62,7 @@ export function rehearseSite(site: SiteConfig, warnings: readonly Issue[]): { si
     const names = new Set(droppedPaths.map((path) => (path.endsWith(".protect") ? "protect" : path)));
     if (names.size > 0)
         kept.push(makeIssue(REHEARSAL_DROPPED, "rehearsal", `the rehearsal leaves out ${[...names].join(", ")}`));
-    // `destroy` removes the copy with its volumes.
-    return { site: { ...copy, confirm: site.cluster }, warnings: kept };
+    return { site: copy, warnings: kept };
 }
 
 /** Work that a rehearsal does not start need not fit on its spare hosts. */

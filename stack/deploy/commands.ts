@@ -116,7 +116,7 @@ async function runOnStack(
     const scope = parseScope(given);
     if (scope.isRefreshed) updateRunContext({ offline: readOfflineHosts(file) });
     // Of a part of the stack, the plugin checks each step.
-    if (command === "destroy" && !scope.isTargeted) await checkDestroy(stack, location);
+    const ofRehearsal = command === "destroy" && !scope.isTargeted ? await checkDestroy(stack, location) : undefined;
     if (PREVIEW_COMMANDS.includes(command)) {
         const [{ before, context }] = await Promise.all([
             preparePreview(stack),
@@ -134,7 +134,7 @@ async function runOnStack(
         });
     }
     if (hasFlag(given, "--preview-only")) return run(args);
-    const request = { ...options, location, stack, verb: command };
+    const request = { ...options, ...(ofRehearsal && { consents: ofRehearsal }), location, stack, verb: command };
     // A site that is half destroyed must not become the one that a restore brings back.
     const backUp = command === "destroy" ? () => Promise.resolve() : options.backUp;
     return deploy({ ...request, backUp, staleCheckout: "ignore" }, async (isLockLost) => {

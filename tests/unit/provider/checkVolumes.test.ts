@@ -120,10 +120,11 @@ describe("destroy", () => {
         resources: JsonObject[],
         confirm?: string | null,
         recorded: readonly RecordedResource[] = state,
-    ): Promise<void> {
+        fields = {},
+    ) {
         const file = join(folder, "Pulumi.s.yaml");
         const engine = { revealResources: () => Promise.resolve(recorded) };
-        const config = confirm === null ? {} : { "pulumi-mesos:site": changed({ confirm }) };
+        const config = confirm === null ? {} : { "pulumi-mesos:site": changed({ confirm, ...fields }) };
         writeFileSync(file, JSON.stringify({ config }));
         return checkDestroy(engine, { stack: "s", folder, file }, sourcesOf({ a1: resources, a2: [] }));
     }
@@ -164,6 +165,22 @@ describe("destroy", () => {
         await expect(destroy(held, null)).rejects.toThrow(VOLUME);
         giveConsents(ALL);
         await expect(destroy(held, null, [foreign, bare, ...state])).resolves.toBeUndefined();
+    });
+
+    describe("of a rehearsal", () => {
+        const mark = { urn: "urn:pulumi:s::p::Secret::rehearsal", type: "mesos:index:GeneratedSecret", inputs: {} };
+        const rehearsal = { rehearsal: { apps: [] } };
+
+        test.each([undefined, null])("brings its own consents (%#)", async (confirm) => {
+            const consents = await destroy(held, confirm, [mark, ...state], rehearsal);
+            expect(consents).toEqual(expect.arrayContaining(["small:volumes:a1", "small:volumes:/shop/db"]));
+            await expect(destroy(held, consents?.join())).resolves.toBeUndefined();
+        });
+
+        test("is refused if only the state or only the stack file says that it is one", async () => {
+            await expect(destroy(held, undefined, [mark, ...state])).rejects.toThrow(VOLUME);
+            await expect(destroy(held, undefined, state, rehearsal)).rejects.toThrow(VOLUME);
+        });
     });
 
     test("says if the engine would refuse it too", async () => {

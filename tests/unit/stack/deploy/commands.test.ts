@@ -46,7 +46,7 @@ beforeEach(() => {
     isLockLost = false;
     jest.mocked(startPrepared).mockReturnValue(engine.start);
     jest.mocked(isInTerminal).mockReturnValue(false);
-    jest.mocked(checkDestroy).mockResolvedValue();
+    jest.mocked(checkDestroy).mockResolvedValue(undefined);
     jest.mocked(runUp).mockResolvedValue({ code: 3, stderr: "of up", hasSucceeded: false });
     jest.mocked(deploy).mockImplementation((_, work) => work(() => isLockLost, false));
 });
@@ -162,6 +162,12 @@ test("the volumes are checked before a destroy of the whole stack", async () => 
     jest.mocked(checkDestroy).mockRejectedValue(new UserError("volumes would be lost"));
     expect(await guard("destroy")).toMatchObject({ code: 1 });
     expect(deploy).toHaveBeenCalledTimes(2);
+});
+
+test("the consents that remove a rehearsal reach its destroy", async () => {
+    jest.mocked(checkDestroy).mockResolvedValue(["s:volumes:/db"]);
+    await guard("destroy");
+    expect(lastRequest()).toMatchObject({ consents: ["s:volumes:/db"] });
 });
 
 test("only a refresh is told the offline hosts", async () => {
