@@ -43,11 +43,14 @@ const SIGNATURE = "4dabf18193072939515e22adb298388d";
 /** The engine masks most secrets in its events with this text. */
 export const secretText = "[secret]";
 
-export const isEncrypted = (value: unknown): boolean => isObject(value) && SIGNATURE in value && "ciphertext" in value;
+const SECRET = "1b47061264138c4ac30d75fd1eb44270";
+
+/** A secret as an export has it, encrypted or not. A state that is edited for an import keeps this form. */
+export const isWrappedSecret = (value: unknown): boolean => isObject(value) && value[SIGNATURE] === SECRET;
 
 /** For an import, which encrypts it. */
 export const plainSecret = (text: string): Record<string, string> => ({
-    [SIGNATURE]: "1b47061264138c4ac30d75fd1eb44270",
+    [SIGNATURE]: SECRET,
     plaintext: JSON.stringify(text),
 });
 

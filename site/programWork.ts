@@ -5,7 +5,7 @@
 import type { Definition } from "../definitions/files";
 import type { GroupSettings } from "../definitions/marathon/group";
 import { absoluteId } from "../definitions/marathon/paths";
-import { isEncrypted, type RecordedResource } from "../clients/pulumiState";
+import { isWrappedSecret, type RecordedResource } from "../clients/pulumiState";
 import { nameOf } from "../clients/pulumiUrn";
 import { type Issue, makeIssue } from "../common/issue";
 import { asObject, asString, isObject, type Json, type JsonObject, UNKNOWN } from "../common/json";
@@ -45,7 +45,7 @@ const KINDS: Readonly<Record<string, Definition["kind"]>> = {
 
 const typeOf = ({ type }: RecordedResource): string => type.slice(type.lastIndexOf(":") + 1);
 
-const hideEncrypted = (_key: string, value: unknown): unknown => (isEncrypted(value) ? UNKNOWN : value);
+const hideEncrypted = (_key: string, value: unknown): unknown => (isWrappedSecret(value) ? UNKNOWN : value);
 
 /** @param resources those of one site */
 export const readProgramWork = (resources: readonly RecordedResource[]): ProgramWork =>
@@ -150,7 +150,7 @@ function listUnknown(value: Json | undefined, path: readonly string[] = []): (re
 
 /** An unknown value is usually the deployed one. Without that, an app could seem to lose its volumes or their backups. */
 function recall(value: Json, deployed: Json | undefined): Json {
-    if (value === UNKNOWN) return deployed === undefined || isEncrypted(deployed) ? value : deployed;
+    if (value === UNKNOWN) return deployed === undefined || isWrappedSecret(deployed) ? value : deployed;
     if (Array.isArray(value)) return value.map((item, index) => recall(item, [deployed].flat()[index]));
     if (!isObject(value)) return value;
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, recall(item, asObject(deployed)[key])]));

@@ -10,7 +10,7 @@ import {
 } from "../definitions/marathon";
 import { keepScale } from "../definitions/marathon/autoscaled";
 import { normalizeJob } from "../definitions/metronome";
-import { isEncrypted } from "../clients/pulumiState";
+import { isWrappedSecret } from "../clients/pulumiState";
 import { isObject, type Json, type JsonObject, UNKNOWN } from "../common/json";
 import { planSiteWork, type SitePlan, secretsIn, type WorkPlan } from "../site";
 import { isFileWork } from "../site/deployed/record";
@@ -66,7 +66,7 @@ function keepSecrets(declared: Json, live: Json | undefined): Json {
 
 /** A value from a state, with the declared one in place of what is still encrypted. */
 function fillEncrypted(recorded: Json, declared: Json | undefined): Json {
-    if (isEncrypted(recorded)) return declared ?? "";
+    if (isWrappedSecret(recorded)) return declared ?? "";
     if (Array.isArray(recorded))
         return recorded.map((item, index) =>
             fillEncrypted(item, Array.isArray(declared) ? declared[index] : undefined),

@@ -1,10 +1,11 @@
 /**
  * The typed reader of Pulumi's resources, whether they come from a state, a preview or a policy. Each is parsed once, and the states of all
- * releases fit these shapes; `record.ts` converts their records. A value that is encrypted, or that a preview does not know yet, is undefined.
+ * releases fit these shapes; `record.ts` converts their records. A secret that is not revealed is undefined, and so is a value that a
+ * preview does not know yet.
  */
 import * as z from "zod";
 import { stepVariables } from "../../clients/setup/step";
-import { isEncrypted, type RecordedResource, secretText } from "../../clients/pulumiState";
+import { isWrappedSecret, type RecordedResource, secretText } from "../../clients/pulumiState";
 import { nameOf } from "../../clients/pulumiUrn";
 import type { Connection } from "../../clients/ssh/connection";
 import { UserError } from "../../common/errors";
@@ -19,7 +20,8 @@ export interface AnyResource {
     readonly outputs?: object;
 }
 
-export const isHidden = (value: unknown): boolean => value === UNKNOWN || value === secretText || isEncrypted(value);
+export const isHidden = (value: unknown): boolean =>
+    value === UNKNOWN || value === secretText || isWrappedSecret(value);
 
 /** A field that may be missing or hidden. OpenStack's plugin records a missing one as null. */
 export const visible = <T extends z.ZodType>(schema: T) =>

@@ -14,7 +14,7 @@ import { keepScale } from "../../definitions/marathon/autoscaled";
 import type { Resources } from "../../definitions/marathon/demand";
 import { RESOURCE_KEYS } from "../../definitions/placement/amounts";
 import { withGpuPolicy } from "../../definitions/placement/rule";
-import { isEncrypted, type RecordedResource } from "../../clients/pulumiState";
+import { isWrappedSecret, type RecordedResource } from "../../clients/pulumiState";
 import { isObject, type Json } from "../../common/json";
 import { agentCapacities } from "../plan/capacities";
 import { findAbsentHosts, listElasticPools, listPoolHosts } from "../plan/elastic";
@@ -35,7 +35,7 @@ export interface Room {
 
 /** The state does not show secrets, so they count as unchanged. */
 function fillEncrypted(recorded: Json, declared: Json | undefined): Json {
-    if (isEncrypted(recorded)) return declared ?? null;
+    if (isWrappedSecret(recorded)) return declared ?? null;
     if (Array.isArray(recorded))
         return recorded.map((item, index) => fillEncrypted(item, Array.isArray(declared) ? declared[index] : null));
     if (!isObject(recorded)) return recorded;

@@ -1,7 +1,7 @@
 /** The typed reader of Pulumi's resources. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { parseExport, secretText } from "../../../clients/pulumiState";
+import { parseExport, plainSecret, secretText } from "../../../clients/pulumiState";
 import { UNKNOWN } from "../../../common/json";
 import { listTree } from "../../../common/listTree";
 import * as readers from "../../../site/deployed/resources";
@@ -20,7 +20,7 @@ test.each(listTree(released).filter((name) => name.endsWith("stack-export.json")
     expect(SERVICES.list(resources).map(({ resource }) => resource)).toEqual(services);
 });
 
-test.each([ENCRYPTED, secretText, UNKNOWN])("the hidden value %j is undefined", (hidden) => {
+test.each([ENCRYPTED, plainSecret("key"), secretText, UNKNOWN])("the hidden value %j is undefined", (hidden) => {
     const inputs = serviceInputs({
         zone: hidden,
         connection: { address: ENCRYPTED },
