@@ -23,6 +23,7 @@ from typing import Any, Dict, List, Optional, Set
 
 FORMER_SEC = 24 * 3600
 MAX_LOOKUPS = 32
+PACKET_TYPES = ("host", "broadcast", "multicast", "other")
 PORT_RULE = r"^ +((?:\w+ dport|meta l4proto \w+ ct original) .+) (?:jump|goto) (\w+)$"
 
 # By address or rule: when it ends, in seconds since 1970; None for a present one.
@@ -113,15 +114,16 @@ def keep_former_ports(table: str, rules: str, record: Dict[str, Any], now: int) 
             f"add chain {table} forward {{ type filter hook forward priority 0; }}",
             f"add rule {table} forward ct state new ct status dnat jump published",
         ]
-    # A rule cannot time out, but the elements of a set can.
+    # A rule cannot time out, but the elements of a set can. nftables 1.1 refuses a set of protocols before `tcp dport`.
     for end in set(former.values()):
+        elements = ", ".join(f"{kind} timeout {end - now}s" for kind in PACKET_TYPES)
         commands += [
-            f"add set {table} until_{end} {{ type inet_proto; flags timeout; }}",
-            f"add element {table} until_{end} {{ tcp timeout {end - now}s, udp timeout {end - now}s }}",
+            f"add set {table} until_{end} {{ type pkt_type; flags timeout; }}",
+            f"add element {table} until_{end} {{ {elements} }}",
         ]
     for rule in sorted(former, key=lambda rule: rule.endswith("refuse")):
         chain = "published" if rule.startswith("meta") else "input"
-        commands.append(f"add rule {table} {chain} meta l4proto @until_{former[rule]} {rule}")
+        commands.append(f"add rule {table} {chain} meta pkttype @until_{former[rule]} {rule}")
     return commands
 
 
