@@ -150,12 +150,17 @@ test("a removed package, a removed Node.js and a crash loop are drift", async ()
     await up("--refresh", "--expect-no-changes");
 });
 
-test("Docker on a host without it is named by the preview and refused before a change", async () => {
+test("Docker on a host without it is named by the preview and refused before that host changes", async () => {
     const before = await fingerprint(UBUNTU24);
     declareMixed((site) => Object.assign(site.pools["ubuntu"] ?? {}, { containerizers: ["docker", "mesos"] }));
     expect(await preview()).toContain("the host has no Docker");
     expect(await failingUp()).toMatch(/preflight: .*the host has no Docker/);
     expect(await fingerprint(UBUNTU24)).toBe(before);
+    // For Docker, the masters have already begun to accept plain text.
+    declareMixed();
+    expect(await failingUp()).toMatch(/DEFAULT_CHANGED at masters.tls[^]*tls: \{ mode: "required" \}/);
+    declareMixed((site) => Object.assign(site.masters, { tls: { mode: "required" } }));
+    await up();
 });
 
 test("dnf goes back to a pinned version, and an agent registers under its address", async () => {
