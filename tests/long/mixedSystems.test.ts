@@ -181,8 +181,8 @@ test("a new stack adopts the site, and a destroy leaves no service", async () =>
     const ids = await agentIds();
     await forgetStack();
     await succeeds("adopt");
-    // The authority was lost with the state, so the servers must trust a new one.
-    expect((await up()).replaceAll(/.*tls-authorities\.pem.*/g, "")).not.toMatch(/restarted|installs/);
+    // The authority was lost with the state, so the servers and their clients must trust a new one.
+    expect((await up()).replaceAll(/.*authorities(-\w+)?\.pem.*/g, "")).not.toMatch(/restarted|installs/);
     expect(await agentIds()).toEqual(ids);
     await destroy();
     for (const host of Object.keys(systems))
