@@ -96,7 +96,7 @@ test("the example programs compile, and add a site to other resources", () => {
     run(program, "npx", "tsc", "--noEmit", "-p", ".");
     // The stack file still has the site of the first program.
     expect(() => mesos(program, "preview", "--suppress-outputs")).toThrow(/but the program ignores it/);
-    expect(mesos(program, "plan")).toMatch(/^cluster dev\n/);
+    expect(() => mesos(program, "plan")).toThrow(/but the program ignores it/);
     const stackFile = join(program, "Pulumi.lab.yaml");
     writeFileSync(stackFile, /^encryptionsalt: .*\n/m.exec(readFileSync(stackFile, "utf8"))?.[0] ?? "");
     expect(mesos(program, "preview", "--suppress-outputs")).toMatch(/shop:agent-w1/);
