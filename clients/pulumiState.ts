@@ -43,6 +43,7 @@ const SIGNATURE = "4dabf18193072939515e22adb298388d";
 /** The engine masks most secrets in its events with this text. */
 export const secretText = "[secret]";
 
+/** What a secret has under `SIGNATURE`. */
 const SECRET = "1b47061264138c4ac30d75fd1eb44270";
 
 /** A secret as an export has it, encrypted or not. A state that is edited for an import keeps this form. */

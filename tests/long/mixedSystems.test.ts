@@ -118,7 +118,7 @@ beforeAll(async () => {
 // The first time, this builds three more trees.
 beforeAll(async () => {
     for (const [host, os] of Object.entries(systems)) await lab("add", host, "--os", os);
-    // This host knows no repository but the stack file's. That comes with the agent, so the firewall's package cannot come from it.
+    // This host knows no repository but the stack file's. The agent adds that repository, too late for the firewall's package.
     await on(UBUNTU24, "apt-get update && apt-get install -y --no-install-recommends nftables");
     await on(UBUNTU24, "rm /etc/apt/sources.list /etc/apt/keyrings/lab.asc");
     await serveKey(UBUNTU24);

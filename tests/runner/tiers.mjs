@@ -218,7 +218,7 @@ async function withBundle(run, work) {
     });
 }
 
-/** The plugins, too, take longer to compile than a test waits for `up`. */
+/** The engine and its plugins take longer to compile than a test waits for `up`. */
 async function withEngine(run, work) {
     const { preparePulumi } = await loadEngineRunner();
     await preparePulumi();
