@@ -331,8 +331,8 @@ export const tiers = {
             ),
         ],
         around: withBundle,
+        // Not patient: the search for Pulumi's release gives its server 1.5 s.
         beside: "e2e",
-        niceness: PATIENT,
     },
     engine: {
         what: "the real Pulumi engine and plugin, no hosts",
