@@ -1,5 +1,5 @@
 /** The output of `pulumi stack export`. */
-import { isObject, type JsonObject, UNKNOWN } from "../common/json";
+import { isObject, type Json, type JsonObject, UNKNOWN } from "../common/json";
 
 export interface RecordedResource {
     readonly urn: string;
@@ -48,6 +48,22 @@ const SECRET = "1b47061264138c4ac30d75fd1eb44270";
 
 /** A secret as an export has it, encrypted or not. A state that is edited for an import keeps this form. */
 export const isWrappedSecret = (value: unknown): boolean => isObject(value) && value[SIGNATURE] === SECRET;
+
+/** A value from a state, with the declared value in place of each secret: what cannot be read counts as unchanged. */
+export function fillEncrypted(recorded: Json, declared: Json | undefined): Json {
+    if (isWrappedSecret(recorded)) return declared ?? "";
+    if (Array.isArray(recorded))
+        return recorded.map((item, index) =>
+            fillEncrypted(item, Array.isArray(declared) ? declared[index] : undefined),
+        );
+    if (!isObject(recorded)) return recorded;
+    return Object.fromEntries(
+        Object.entries(recorded).map(([key, item]) => [
+            key,
+            fillEncrypted(item, isObject(declared) ? declared[key] : undefined),
+        ]),
+    );
+}
 
 /** For an import, which encrypts it. */
 export const plainSecret = (text: string): Record<string, string> => ({

@@ -10,7 +10,7 @@ import {
 } from "../definitions/marathon";
 import { keepScale } from "../definitions/marathon/autoscaled";
 import { normalizeJob } from "../definitions/metronome";
-import { isWrappedSecret } from "../clients/pulumiState";
+import { fillEncrypted } from "../clients/pulumiState";
 import { isObject, type Json, type JsonObject, UNKNOWN } from "../common/json";
 import { planSiteWork, type SitePlan, secretsIn, type WorkPlan } from "../site";
 import { isFileWork } from "../site/deployed/record";
@@ -62,22 +62,6 @@ function keepSecrets(declared: Json, live: Json | undefined): Json {
     if (!isObject(declared)) return declared;
     const liveObject = isObject(live) ? live : {};
     return Object.fromEntries(Object.entries(declared).map(([key, item]) => [key, keepSecrets(item, liveObject[key])]));
-}
-
-/** A value from a state, with the declared one in place of what is still encrypted. */
-function fillEncrypted(recorded: Json, declared: Json | undefined): Json {
-    if (isWrappedSecret(recorded)) return declared ?? "";
-    if (Array.isArray(recorded))
-        return recorded.map((item, index) =>
-            fillEncrypted(item, Array.isArray(declared) ? declared[index] : undefined),
-        );
-    if (!isObject(recorded)) return recorded;
-    return Object.fromEntries(
-        Object.entries(recorded).map(([key, item]) => [
-            key,
-            fillEncrypted(item, isObject(declared) ? declared[key] : undefined),
-        ]),
-    );
 }
 
 /** The fields in which an app or pod differs from its declaration. */

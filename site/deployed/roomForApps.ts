@@ -14,8 +14,7 @@ import { keepScale } from "../../definitions/marathon/autoscaled";
 import type { Resources } from "../../definitions/marathon/demand";
 import { RESOURCE_KEYS } from "../../definitions/placement/amounts";
 import { withGpuPolicy } from "../../definitions/placement/rule";
-import { isWrappedSecret, type RecordedResource } from "../../clients/pulumiState";
-import { isObject, type Json } from "../../common/json";
+import { fillEncrypted, type RecordedResource } from "../../clients/pulumiState";
 import { agentCapacities } from "../plan/capacities";
 import { findAbsentHosts, listElasticPools, listPoolHosts } from "../plan/elastic";
 import { type EmptyAgent, packTasks, type Tasks } from "../../definitions/placement/packing";
@@ -31,20 +30,6 @@ export interface Room {
     readonly free: Readonly<Record<string, Resources>>;
     /** Hosts that the cloud would refuse, because of a quota or a full zone. */
     readonly refused: readonly string[];
-}
-
-/** The state does not show secrets, so they count as unchanged. */
-function fillEncrypted(recorded: Json, declared: Json | undefined): Json {
-    if (isWrappedSecret(recorded)) return declared ?? null;
-    if (Array.isArray(recorded))
-        return recorded.map((item, index) => fillEncrypted(item, Array.isArray(declared) ? declared[index] : null));
-    if (!isObject(recorded)) return recorded;
-    return Object.fromEntries(
-        Object.entries(recorded).map(([key, value]) => [
-            key,
-            fillEncrypted(value, isObject(declared) ? declared[key] : null),
-        ]),
-    );
 }
 
 /** How many new instances do not fit into the room that the old ones leave. */
