@@ -77,7 +77,7 @@ describe("a site with one virtual master and a registered agent", () => {
             Object.assign(site.masters, { members: ["os1"] });
             Object.assign(site, { pools: { metal: { ...site.pools["metal"], hosts: ["hy1"] } } });
             site.openstack["security"] = security;
-            Object.assign(site, { firewall: { admins: ["10.77.0.1/32"], hostNetworks } });
+            Object.assign(site, { firewall: { admins: ["10.77.0.1/32", "10.214.0.1/32"], hostNetworks } });
         });
     }
 

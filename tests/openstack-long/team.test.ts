@@ -43,7 +43,7 @@ test("Ann deploys, and her machines get their properties and cloud-init data", a
         await must("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", join(folder, user)]);
     become("ann");
     await on("hy1", `echo '${publicKeyOf("ann")}' >>.ssh/authorized_keys`);
-    const cloud = ["--cloud", "campus", "--image", "debian-12.1", "--admins", "10.77.0.1/32"];
+    const cloud = ["--cloud", "campus", "--image", "debian-12.1", "--admins", "10.77.0.1/32,10.214.0.1/32"];
     await run(
         "init",
         "campus",
@@ -199,7 +199,7 @@ test("a rule and a property that were set by hand are drift, and the rule is tak
     expect(text).toContain(`campus-hosts: the undeclared rule ${id} admits 22/tcp from ${network}`);
     expect(text).toContain('its property alias is "other"');
 
-    edit({ "firewall.admins": ["10.77.0.1/32", network] });
+    edit({ "firewall.admins": ["10.77.0.1/32", "10.214.0.1/32", network] });
     await run("preview", "--refresh", "--save-plan", "plan.json");
     expect(await up("--refresh", "--plan", "plan.json")).not.toContain("undeclared rule");
     expect(await run("stack", "export", "-s", "campus")).toContain(id);

@@ -32,7 +32,7 @@ const site = new mesos.ComponentSite("shop", {
         keyPairs: { shop: {} },
         security: { groups: [group.id] },
     },
-    firewall: { admins: ["10.77.0.1/32"] },
+    firewall: { admins: ["10.77.0.1/32", "10.214.0.1/32"] },
 });
 const common = { site, keyPair: key.name };
 const hosts = [1, 2, 3].map(
