@@ -1,6 +1,7 @@
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { ZooKeeperSession } from "../../../../clients/zookeeper/session";
 import { FrameDecoder, JuteWriter } from "../../../../clients/zookeeper/wire";
+import { realClock } from "../../../../common/clock";
 
 const TIMEOUT_MS = 600;
 const sockets: Socket[] = [];
@@ -27,6 +28,7 @@ beforeEach(async () => {
 });
 
 afterEach(() => {
+    jest.restoreAllMocks();
     sockets.splice(0).forEach((socket) => socket.destroy());
     server.close();
 });
@@ -41,4 +43,14 @@ test("a session with two credentials stays connected after it has moved to anoth
     await new Promise((resolve) => setTimeout(resolve, TIMEOUT_MS));
     expect(session.attached).toHaveLength(2);
     await session.close();
+});
+
+test("a read outlasts an election that takes longer than the session timeout", async () => {
+    const { port } = server.address() as AddressInfo;
+    const session = await ZooKeeperSession.open({ servers: [`127.0.0.1:${port}`], timeoutMs: TIMEOUT_MS });
+    const now = jest.spyOn(realClock, "now").mockReturnValue(0);
+    sockets[0]?.destroy();
+    const read = session.nodeExists("/mesos");
+    now.mockReturnValue(1.5 * TIMEOUT_MS);
+    await expect(read.finally(() => session.close())).resolves.toBe(true);
 });
