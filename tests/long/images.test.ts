@@ -95,7 +95,7 @@ test("the preview and `why` name an OCI image as the cause, and its converted co
     writeApp(image);
     await declareSite((site) => Object.assign(site["marathon"] ?? {}, { timeoutSec: 20, onFailure: "keep" }));
     const warned = await preview();
-    expect(warned).toMatch(/oci\.\w+:\d+\s+warning IMAGE_FORMAT.*OCI format.*skopeo copy/s);
+    expect(warned).toMatch(/warning IMAGE_FORMAT at MarathonApp "e2e\/oci".*OCI format.*skopeo copy/s);
     output += warned + (await failingUp());
     expect((await tryVerb("why", "/e2e/oci")).stdout).toMatch(/OCI\s+format.*skopeo/s);
     writeApp(await registry.convertImage(image));
