@@ -127,7 +127,7 @@ test("without a backup, adopt finds the program's own resources and the site's, 
 
 test("destroy leaves only the data volume", async () => {
     const { volumes } = await holdings();
-    env["PULUMI_MESOS_CONFIRM"] = "shop:volumes:/store,shop:volumes:vm1";
+    env["PULUMI_MESOS_CONFIRM"] = "shop:volumes:vm1,shop:volumes:marathon,shop:volumes:/store";
     await mesos("destroy", "--yes", "--skip-preview");
     await expectOnlyVolumes(volumes);
 });
