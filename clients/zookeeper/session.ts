@@ -175,7 +175,7 @@ export class ZooKeeperSession {
         const ask = () => this.sendOnce(operation, body, path).catch((error: unknown) => error as Error);
         const isFinal = (result: unknown): boolean =>
             this.expired || this.closed || !hasErrorCode(result, ERROR_CODE.connectionLoss);
-        // Servers take about one session timeout to miss a leader that has lost its power. The next leader grants another.
+        // Servers take about one session timeout to notice that their leader is gone. A new leader restarts that timeout.
         const result = await pollUntil((2 * this.timeoutMs) / 1000, ask, isFinal, { pauseMs: POLL_MS });
         if (result instanceof Error) throw result;
         return result;

@@ -331,7 +331,7 @@ export const tiers = {
             ),
         ],
         around: withBundle,
-        // Not patient: the search for Pulumi's release gives its server 1.5 s.
+        // At normal priority: the search for Pulumi's release waits only 1.5 s for its server.
         beside: "e2e",
     },
     engine: {
